@@ -24,6 +24,7 @@ x-daemon: &daemon
 
 x-center: &center
   <<: *daemon
+  mem_limit: 4g # A third of this is its --memory-max, near which new tasks are refused.
   command: [baton-center, --config, /etc/baton/center.toml, --data, /data]
   healthcheck:
     <<: *often

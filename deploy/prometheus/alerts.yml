@@ -380,6 +380,21 @@ groups:
           summary: "The disk of {{ $labels.instance }} has less than 15% free"
           description: "New tasks are refused when less than --disk-free-min is free. Free some space, enlarge the disk, or add workers."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/disk-full.html'
+      - alert: BatonCenterMemoryFilling
+        expr: baton_center_memory_used_bytes / baton_center_memory_max_bytes >= 0.7
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Center {{ $labels.instance }} uses 70% of its --memory-max"
+          description: "At 90%, new tasks are refused. `baton center status` says what takes the memory."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/memory-full.html'
+      - alert: BatonCenterMemoryFull
+        expr: max_over_time(baton_center_memory_refusing[2m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "New tasks are refused, because center {{ $labels.instance }} is short of memory"
+          description: "Workers go on, and the refusals end as the backlog shrinks. `baton center status` says what takes the memory."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/memory-full.html'
       - alert: BatonSyncSlow
         expr: histogram_quantile(0.99, rate(baton_sync_seconds_bucket[5m])) > 0.25 or histogram_quantile(0.5, rate(baton_sync_seconds_bucket[5m])) > 0.1
         for: 10m

@@ -82,7 +82,8 @@ spec:
           readinessProbe: {httpGet: {path: "/readyz", port: http}, periodSeconds: 2, timeoutSeconds: 2}
           resources:
             requests: {cpu: 250m, memory: 256Mi}
-            limits: {memory: 1Gi}
+            # A third of this is the center's --memory-max, near which new tasks are refused.
+            limits: {memory: 4Gi}
           volumeMounts:
             - {name: data, mountPath: /data}
             - {name: tls, mountPath: /tls, readOnly: true}

@@ -129,6 +129,8 @@ CASES = [
     *lasting("BatonRestoreMissingCenters", "baton_restore_missing_centers", 0, 1, 10),
     *lasting("BatonRestoreHoldForgotten", "baton_restore_hold", 0, 1, 60),
     *lasting("BatonDiskFilling", "baton_disk_free_bytes", 150, 149, 10, {"baton_disk_size_bytes": "1000x30"}),
+    *lasting("BatonCenterMemoryFilling", "baton_center_memory_used_bytes", 699, 700, 1, {"baton_center_memory_max_bytes": "1000x30"}),
+    *lasting("BatonCenterMemoryFull", "baton_center_memory_refusing", 0, 1, 0),
     Case("BatonSyncSlow", "just over 1% of the syncs", syncs(900, "$"), 989, 991),
     Case("BatonSyncSlow", "just over half of the syncs", syncs("$", 1000), 499, 501),
 ]
