@@ -216,6 +216,8 @@ REHEARSALS = [
     Suite("real-kernel", 15, "Power cuts, and faults of processes, networks and disks.",
           [Check(f"scripts/dev {verb} --seconds 360 --seed {SMALL_SEED}") for verb in ("power-cut", "faults")],
           [PRODUCT], "rig", "tests/rig"),
+    integration("memory", 2, "Centers that are short of memory.", "memory -memory/cgroup", CORE),
+    integration("memory-limit", 4, "Centers in cgroups with a real limit of memory.", "memory/cgroup", "center manager", packages="guest"),
     Suite("overload", 6, "Thousands of clients reconnect at once, and producers offer twice the sustainable rate.",
           [Check("scripts/dev bench overload")], [PRODUCT, release("herd surge", 1)]),
 ]
