@@ -4,8 +4,6 @@
 #include <array>
 #include <utility>
 
-#include "center/core/tables/finished_table.h"
-
 namespace baton::center {
 namespace {
 
@@ -66,7 +64,7 @@ void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {
   cursor_ = page.next;
   if (!cursor_.empty()) return;
   last_ = std::exchange(partial_, {});
-  const std::uint64_t finished_max = FinishedTable::kMax;
+  const std::uint64_t finished_max = 1'000'000;  // Of the whole cluster.
   last_.results_to_come =
       std::min(last_.results_to_come, finished_max - std::min(finished_max, last_.finished));
 }

@@ -1,5 +1,6 @@
 #include "center/service/memory/memory_watch.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace baton::center {
@@ -9,6 +10,8 @@ namespace {
 // Writing a snapshot or restarting takes less.
 constexpr std::uint64_t kPeakPerMax = 3;
 
+// Between two measurements, even tasks of 1 KiB take at most a hundredth of the maximum.
+constexpr std::uint64_t kMaxBytesPerTask = std::uint64_t{100} << 10;
 constexpr std::uint64_t kTasksPerMeasurement = 4096;
 constexpr std::size_t kQueuesPerTick = 256;
 constexpr std::size_t kQueuesPerEntry = 16;
@@ -47,8 +50,9 @@ void MemoryWatch::tick(const Ledger& ledger) {
 }
 
 bool MemoryWatch::on_entry(const Ledger& ledger) {
-  if (last_.max_bytes() == 0 || ledger.outcome_totals().created - created_ < kTasksPerMeasurement)
-    return false;
+  if (last_.max_bytes() == 0) return false;
+  const std::uint64_t every = std::min(kTasksPerMeasurement, last_.max_bytes() / kMaxBytesPerTask);
+  if (ledger.outcome_totals().created - created_ <= every) return false;
   measure(ledger, kQueuesPerEntry);
   return true;
 }

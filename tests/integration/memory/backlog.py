@@ -38,7 +38,7 @@ def fill(cluster, share=1):
     cluster.baton("queue", "set", "backlog", "--keep-count", "1000")
     confirmed = 0
     while not (found := status(cluster))["memory_refusing"] and found["memory_used_bytes"] < share * found["memory_max_bytes"]:
-        confirmed += send_batch(cluster, 800, "--timeout", "5s")
+        confirmed += send_batch(cluster, 400, "--timeout", "5s")
         assert confirmed < 5_000_000
     return confirmed
 
