@@ -64,7 +64,7 @@ void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {
   cursor_ = page.next;
   if (!cursor_.empty()) return;
   last_ = std::exchange(partial_, {});
-  const std::uint64_t finished_max = 1'000'000;  // Of the whole cluster.
+  const std::uint64_t finished_max = ledger.finished_max();
   last_.results_to_come =
       std::min(last_.results_to_come, finished_max - std::min(finished_max, last_.finished));
 }
