@@ -57,6 +57,7 @@ def measure(kind: str, tasks: int) -> None:
         idle = largest(cluster.centers)
         if kind == next(iter(KINDS)):
             print(f"idle; center {in_words(cluster.centers)}; manager {in_words(cluster.managers)}")
+        cluster.baton("center", "set", "--finished-max", max(tasks, QUEUE_TASKS))
         for first in range(0, tasks, BATCH):
             queue, numbers = f"q{first // QUEUE_TASKS}", range(first, min(first + BATCH, tasks))
             if kind == FINISHED and first % QUEUE_TASKS == 0:

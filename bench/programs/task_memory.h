@@ -57,6 +57,7 @@ class ApplicationFeed {
  public:
   explicit ApplicationFeed(const KindOfTask& kind) : kind_(kind) {
     feed_.begin_audit();
+    feed_.send_audited({}, SetReplicas{.finished_max = kKeepCountMax});
     for (std::uint32_t i = 0; i < kQueues; ++i) {
       const SessionId session(uuid(i));
       feed_.send_audited({}, SetQueue{queue(i), {.keep_count = kKeepCountMax}});
