@@ -22,7 +22,7 @@ def actions(seed: int) -> Iterator[Action]:
     """Never ends. Each seed has customers and orders of its own, so several generators can share a shop."""
     dice = random.Random(seed)
     first = seed * 1_000_000 + 1
-    new_customers, new_orders = itertools.count(first), itertools.count(first)
+    new_customers, new_orders, new_deliveries = (itertools.count(first) for _ in range(3))
     products: list[int] = []
     customers: deque[int] = deque(maxlen=1000)
     unshipped: deque[int] = deque()
@@ -40,7 +40,8 @@ def actions(seed: int) -> Iterator[Action]:
         for _ in range(dice.randint(1, 4)):
             name = f"{dice.choice(COLOURS)} {THINGS[product % len(THINGS)]}"
             yield "PUT", f"/products/{product}", {"name": name, "description": f"A {name} for every day.",
-                                                  "cents": dice.randint(200, 15_000), "stock": dice.randint(0, 200)}
+                                                  "cents": dice.randint(200, 15_000)}
+        yield "PUT", f"/deliveries/{next(new_deliveries)}", {"product": product, "quantity": dice.randint(1, 40)}
 
     def go_shopping() -> Iterator[Action]:
         customer = dice.choice(customers)

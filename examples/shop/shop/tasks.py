@@ -3,6 +3,7 @@
 Any task can run more than once, so every handler is safe to repeat.
 """
 
+import os
 from datetime import UTC, datetime, timedelta
 from smtplib import SMTPRecipientsRefused
 from typing import Any
@@ -11,7 +12,8 @@ from baton_client import App, Call, GiveUp, current_job
 
 from . import db, services
 
-app = App(name="shop")
+# While Baton refuses tasks or cannot be reached, a send holds up its web request or worker for this long.
+app = App(name="shop", send_timeout=os.environ.get("SHOP_SEND_TIMEOUT", "5s"))
 
 SHIPPING_TIME = timedelta(days=7)
 
@@ -30,19 +32,22 @@ def send_mail(customer: int, subject: str, text: str) -> str:
     return message_id
 
 
-@app.task(queue="reminders", attempts=3, delay="3d")
+# Handlers start their mails as children, which Baton still accepts when it is short of memory and refuses other tasks.
+# With on_failed="ignore", a mail that is dead does not make its parent dead.
+@app.task(queue="reminders", attempts=3, delay="3d", on_failed="ignore")
 def remind_of_cart(customer: int) -> bool:
     if not db.has_cart(customer):
         return False
-    app.send_many([mail(customer, "Your cart is waiting", "You have left something in your cart.", key=current_job().key("reminder"))])
+    job = current_job()
+    job.spawn(mail(customer, "Your cart is waiting", "You have left something in your cart.", key=job.key("reminder")))
     return True
 
 
-@app.task(queue="orders", attempts=5, timeout="1m")
+@app.task(queue="orders", attempts=20, backoff="2s..1h", timeout="1m", on_failed="ignore")
 def fulfil_order(order: int, customer: int) -> str:
     """A workflow. After a wait or a crash it runs again from the top, and skips the steps that it has saved."""
     job = current_job()
-    items = job.step("read", lambda: db.items_of(order))
+    items = job.step("accept", lambda: db.accept_order(order))
 
     if not all(job.gather("reserve", [reserve_stock.call(order, item["product"]) for item in items])):
         status = "sold out"
@@ -70,7 +75,8 @@ def charge(order: int, customer: int, cents: int, key: str) -> bool:
 def close_order(order: int, customer: int, status: str) -> None:
     db.close_order(order, status)
     news, key = f"Order {order}: {status}", f"closed-{order}"
-    app.send_many([mail(customer, news, "Thank you for your visit.", key=key), notification(customer, news, key=key)])
+    current_job().spawn(mail(customer, news, "Thank you for your visit.", key=key))
+    current_job().spawn(notification(customer, news, key=key))
 
 
 @app.task(queue="stock", attempts=3)
@@ -78,11 +84,17 @@ def reserve_stock(order: int, product: int) -> bool:
     return db.reserve(order, product)
 
 
+@app.task(queue="upkeep", attempts=1, every="1m")
+def resend_orders() -> None:
+    """Starts the workflows that the web service could not send. Their keys prevent duplicates."""
+    app.send_many(fulfilment(order, customer) for order, customer in db.placed_orders())
+
+
 @app.task(queue="nightly", attempts=3, cron="30 2 * * *", zone="Europe/Berlin")
 def report_yesterday() -> dict[str, Any] | None:
     job = current_job()
     day = job.step("day", lambda: f"{(job.scheduled_for or datetime.now(UTC)) - timedelta(days=1):%F}")
-    sales = db.sales_of(day)
+    sales = job.step("sales", lambda: db.sales_of(day))
     return job.gather("report", [build_report.call(f"Sales of {day}", sales)])[0] if sales else None
 
 
@@ -101,7 +113,7 @@ def build_report(title: str, csv: str) -> dict[str, Any]:
     raise NotImplementedError
 
 
-# Calls whose options depend on their arguments. Send them with app.send_many().
+# Calls whose options depend on their arguments. Send them with app.send_many() or job.spawn().
 
 def mail(customer: int, subject: str, text: str, *, key: str) -> Call[str]:
     """Sending the same key again creates no second mail."""

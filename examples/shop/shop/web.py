@@ -49,9 +49,15 @@ def send_message(customer: int, text: str) -> Response:
 
 
 @route("PUT /products/#")
-def edit_product(product: int, name: str, description: str, cents: int, stock: int) -> Response:
-    db.save_product(product, name, cents, stock)
+def edit_product(product: int, name: str, description: str, cents: int) -> Response:
+    db.save_product(product, name, cents)
     app.send_many([tasks.index_update(product, name, description)])
+    return 200, {}
+
+
+@route("PUT /deliveries/#")
+def receive_delivery(delivery: int, product: int, quantity: int) -> Response:
+    db.add_stock(delivery, product, quantity)
     return 200, {}
 
 
@@ -73,7 +79,10 @@ def check_out(order: int, customer: int) -> Response:
     db.place_order(order, customer)
     placed = db.find("orders", order)
     if placed["status"] == "placed":
-        app.send_many([tasks.fulfilment(order, placed["customer"])])
+        try:
+            app.send_many([tasks.fulfilment(order, customer)])
+        except BatonError as error:
+            print(f"order {order} is left to resend_orders: {error}", file=sys.stderr)
     return 202, dict(placed)
 
 
@@ -84,11 +93,18 @@ def show_order(order: int) -> Response:
 
 @route("PUT /orders/#/shipment")
 def ship(order: int) -> Response:
-    workflow = app.find("orders", tasks.order_key(order))
-    if not workflow:
-        return 404, {"error": "there is no such order"}
-    workflow.signal("shipped")
-    return 202, {}
+    if db.find("orders", order)["status"] in ("placed", "accepted", "paid"):
+        workflow = app.find("orders", tasks.order_key(order))
+        if not workflow:
+            return 503, {"error": "the order has not been started yet"}
+        try:
+            workflow.signal("shipped")
+            return 202, {}
+        except BatonError as error:
+            if error.code != "conflict":  # A conflict means that the workflow has just ended.
+                raise
+    status = db.find("orders", order)["status"]
+    return (202, {}) if status == "shipped" else (409, {"error": f"the order is {status}"})
 
 
 @route("POST /reports")
@@ -139,6 +155,8 @@ def application(request: WSGIEnvironment, start_response: StartResponse) -> list
         status, answer = STATUS_OF_CODE.get(error.code, 503), {"error": error.code}
     except db.NotFound as error:
         status, answer = 404, {"error": str(error)}
+    except db.Conflict as error:
+        status, answer = 409, {"error": str(error)}
     except (ValueError, OverflowError, sqlite3.IntegrityError) as error:
         status, answer = 400, {"error": str(error)}
     start_response(f"{status} {HTTPStatus(status).phrase}", [("Content-Type", "application/json")])

@@ -29,6 +29,7 @@ class Shop:
         lines = [process.stdout.readline() for _ in range(5)]
         assert lines[-1] == "Ctrl-C stops everything.\n", "".join(lines) + process.stdout.read()
         self.url, self.page, data = (line.split()[-1] for line in lines[:3])
+        self.managers = lines[3].strip().split("=")[-1]
         self.data, self.baton = Path(data), self.page.removeprefix("http://")
 
     def request(self, method, path, **body):
@@ -41,12 +42,22 @@ class Shop:
         status, answer = self.request("PUT", path, **body)
         assert status < 300, answer
 
-    def order(self, number, cents, quantity=2):
-        """A new customer orders a new product, of which 5 are in stock. All three have this number."""
+    def fill_cart(self, number, cents, quantity=2):
+        """A new customer chooses a new product, of which 5 are in stock. Both have this number."""
         self.put(f"/customers/{number}", email=f"{number}@example.com")
-        self.put(f"/products/{number}", name="Lamp", description="", cents=cents, stock=5)
+        self.put(f"/products/{number}", name="Lamp", description="", cents=cents)
+        self.put(f"/deliveries/{number}", product=number, quantity=5)
         self.put(f"/carts/{number}/{number}", quantity=quantity)
+
+    def order(self, number, cents, quantity=2):
+        self.fill_cart(number, cents, quantity)
         self.put(f"/orders/{number}", customer=number)
+
+    def command(self, *words):
+        return run_in(ROOT, BIN / "baton", *map(str, words), BATON_MANAGER=self.managers)
+
+    def workflow(self, order):
+        return self.await_task(f"queue=orders&requestId=order-{order}")["taskId"]
 
     def await_order(self, number, status):
         await_condition(lambda: self.request("GET", f"/orders/{number}")[1]["status"] == status, PATIENCE, f"order {number} is {status}")
@@ -117,6 +128,56 @@ def test_repeated_requests_make_one_mail_and_one_order(shop):
     shop.put("/orders/20/shipment")
     await_condition(lambda: len(shop.subjects("20@example.com")) >= 2, PATIENCE, "both mails have come")
     assert shop.subjects("20@example.com") == ["Order 20: shipped", "Welcome"] and shop.stock(20) == 3
+    shop.await_result(shop.workflow(20))
+    shop.put("/orders/20/shipment")
+    shop.put("/products/20", name="Lamp", description="", cents=100)
+    shop.put("/deliveries/20", product=20, quantity=5)
+    assert shop.stock(20) == 3
+
+
+def test_an_id_that_is_taken_is_a_conflict(shop):
+    shop.order(21, cents=100)
+    shop.fill_cart(22, cents=100)
+    assert shop.request("PUT", "/orders/21", customer=22) == (409, {"error": "another order has the id 21"})
+    assert shop.request("PUT", "/deliveries/21", product=22, quantity=5)[0] == 409 and shop.stock(22) == 5
+
+
+def test_an_order_whose_send_is_refused_is_started_by_the_schedule(shop):
+    assert shop.look("/schedules/shop%2Fresend_orders")["queue"] == "upkeep"
+    shop.order(23, cents=100)
+    shop.fill_cart(24, cents=100)
+    shop.command("queue", "set", "orders", "--max-tasks", 1, "--yes")
+    try:
+        assert shop.request("PUT", "/orders/24", customer=24)[0] == 202
+        assert shop.request("PUT", "/orders/24/shipment")[0] == 503
+    finally:
+        shop.command("queue", "set", "orders", "--max-tasks", 0, "--yes")
+    shop.command("schedule", "run", "shop/resend_orders")
+    shop.await_order(24, "paid")
+
+
+def test_the_mail_of_an_order_is_a_child_whose_death_does_not_harm_the_order(shop):
+    shop.order(25, cents=100)
+    await_condition(lambda: shop.subjects("25@example.com"), PATIENCE, "the welcome has come")
+    shop.put("/customers/25", email="nobody@example.invalid")
+    shop.put("/orders/25/shipment")
+    assert shop.await_result(shop.workflow(25)) == "shipped"
+    mail = shop.look("/tasks/" + shop.await_task("queue=mail&requestId=closed-25")["taskId"])
+    assert (mail["status"], mail["parent"]) == ("FAILED", shop.workflow(25))
+
+
+def test_only_dead_orders_stay_for_ever(shop):
+    settings = {queue["name"]: shop.look(f"/queues/{queue['name']}")["settings"] for queue in shop.look("/queues")["queues"]}
+    assert {name for name in settings if not settings[name]["discardDeadAfter"]} - {"default", "other"} == {"orders"}
+
+
+def test_reading_does_not_wait_for_a_writer(shop):
+    shop.order(26, cents=100)
+    shop.await_order(26, "paid")
+    program = "from shop import db; print(db.sales_of(db.find('orders', 26)['day']))"
+    with contextlib.closing(sqlite3.connect(shop.data / "shop.sqlite", timeout=PATIENCE)) as writer:
+        writer.execute("BEGIN IMMEDIATE")
+        assert "26,2,200" in run_in(SHOP, sys.executable, "-c", program, SHOP_DATA=str(shop.data)).split()
 
 
 @pytest.mark.parametrize("number, cents, quantity, status", [(30, 30_000, 2, "declined"), (31, 100, 6, "sold out")])
@@ -124,11 +185,12 @@ def test_an_order_that_fails_leaves_the_stock_as_it_was(shop, number, cents, qua
     shop.order(number, cents, quantity)
     shop.await_order(number, status)
     assert shop.stock(number) == 5
+    assert shop.request("PUT", f"/orders/{number}/shipment") == (409, {"error": f"the order is {status}"})
 
 
 def test_a_cart_has_one_reminder_in_three_days(shop):
     shop.put("/customers/40", email="40@example.com")
-    shop.put("/products/40", name="Lamp", description="", cents=100, stock=5)
+    shop.put("/products/40", name="Lamp", description="", cents=100)
     for quantity in (1, 2, 3):
         shop.put("/carts/40/40", quantity=quantity)
     reminder, = (task for task in shop.look("/tasks?queue=reminders&status=SCHEDULED")["tasks"] if task["taskName"].endswith(" 40"))
@@ -187,8 +249,8 @@ def test_the_web_service_refuses_bad_requests(shop):
 def test_an_order_that_is_never_shipped_is_refunded(tmp_path):
     program = """if True:
         from shop import db, tasks
-        db.create(), db.save_customer(1, "ada@example.com"), db.save_product(1, "Lamp", 100, 5), db.put_in_cart(1, 1, 2)
-        db.place_order(1, 1)
+        db.create(), db.save_customer(1, "ada@example.com"), db.save_product(1, "Lamp", 100), db.add_stock(1, 1, 5)
+        db.put_in_cart(1, 1, 2), db.place_order(1, 1)
         with tasks.app.testing() as recorder:
             run, = tasks.app.send_many([tasks.fulfilment(1, 1)])
             recorder.drain(), recorder.drain()
@@ -197,6 +259,23 @@ def test_an_order_that_is_never_shipped_is_refunded(tmp_path):
                      SHOP_FAILURE_RATE="0")
     assert printed.endswith("refunded 5\n")
     assert sorted(file.suffix for file in tmp_path.glob("payments/*")) == [".charge", ".refund"]
+
+
+def test_an_order_outlasts_an_outage_of_the_payment_provider(tmp_path):
+    with running("--rate", 0, "--failure-rate", 1, "--data", tmp_path) as shop:
+        shop.order(1, cents=100)
+        workflow = shop.workflow(1)
+
+        def has_failed_ten_times():
+            task = shop.look(f"/tasks/{workflow}")
+            assert task["status"] != "FAILED"
+            post(shop.baton, "/actions", {"action": "run-now", "taskIds": [workflow]})
+            return task.get("failures", 0) >= 10
+        await_condition(has_failed_ten_times, PATIENCE, "the charge has failed ten times")
+    with running("--rate", 0, "--failure-rate", 0, "--data", tmp_path) as shop:
+        post(shop.baton, "/actions", {"action": "run-now", "taskIds": [workflow]})
+        shop.await_order(1, "paid")
+    assert len(list(tmp_path.glob("payments/*"))) == 1
 
 
 def test_a_seed_decides_the_requests_of_the_load_generator():

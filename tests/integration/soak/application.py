@@ -27,7 +27,10 @@ class Database:
     def has_cart(self, customer: int) -> bool:
         return customer % 16 == 0
 
-    def items_of(self, order: int) -> list[dict[str, int]]:
+    def placed_orders(self) -> list[tuple[int, int]]:
+        return []
+
+    def accept_order(self, order: int) -> list[dict[str, int]]:
         return [{"product": product, "cents": 60_000 if order % 20 == 1 else 2_500} for product in range(1 + order % 7 % 3)]
 
     def reserve(self, order: int, product: int) -> bool:
@@ -89,5 +92,6 @@ tasks.SHIPPING_TIME = timedelta(seconds=10)
 app.task(name="report_often", queue="nightly", attempts=3, every="2s")(tasks.report_yesterday.__wrapped__)
 
 tasks.db = Database()
+tasks.fulfil_order = tasks.fulfil_order.options(backoff="200ms..2s")
 tasks.close_order = close_order
 services.save = services.save_mail = lambda *_: None

@@ -25,6 +25,8 @@ QUEUES = {
     "nightly": {"keep-count": 10},
     "search": {"keep": "all", "keep-count": 1_000_000},
     "push": {"max-rate-per-fair-key": "100/s"},
+    "upkeep": {"keep-count": 10},
+    "logs": {"keep-count": 6},  # These stay for 30 seconds, and the middle of a log is deleted after 10.
     "reports": {"keep": "all", "keep-bytes": 4 * MIB},
 }
 

@@ -43,7 +43,7 @@ class Soak:
         self.began = time.monotonic()
 
     def start(self, name: str, command: list[str], **options: Any) -> None:
-        variables = {"SOAK_ACCOUNTS": str(self.cluster.folder / "accounts"),
+        variables = {"SOAK_ACCOUNTS": str(self.cluster.folder / "accounts"), "SHOP_SEND_TIMEOUT": "1m",
                      "BATON_URL": ",".join(f"http://{manager.http}" for manager in self.cluster.managers)}
         self.clients[name].spawn(command, cwd=ROOT, env=os.environ | variables, **options)
 
