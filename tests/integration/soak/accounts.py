@@ -35,7 +35,8 @@ class Accounts:
         self._bytes[2 * number] = 0
 
     def fail(self, number: int, failures: int) -> None:
-        self._bytes[2 * number + 1] = failures
+        if self._bytes[2 * number + 1] != ENDED:  # An attempt that has lost its claim may fail after its successor has ended.
+            self._bytes[2 * number + 1] = failures
 
     def end(self, number: int) -> None:
         """The task has succeeded or given up."""

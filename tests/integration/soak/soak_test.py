@@ -15,6 +15,7 @@ def test_a_confirmed_task_is_lost_unless_it_has_ended_used_up_its_attempts_or_wa
     for number in (done, dead, replaced, early, never_run, never_retried):
         sender.confirm(number, attempts=3)
     worker.end(done)
+    worker.fail(done, 1)
     worker.fail(dead, 3)
     sender.excuse(replaced)
     worker.fail(never_retried, 2)
