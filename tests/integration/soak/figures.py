@@ -26,13 +26,14 @@ LISTS = {"dead": "status=FAILED", "quiet": "queue=nightly", "delayed": "queue=re
 class Kind(NamedTuple):
     unit: str
     tolerance: Tolerance
+    jump: Tolerance | None = None
 
 
 KINDS = {
-    "memory": Kind("MB", Tolerance(3, 0.01)),  # The allocator and the caches make this the coarser of the two.
-    "ledger": Kind("MB", Tolerance(0.3, 0.01)),  # What the leader counts for its tables.
+    "memory": Kind("MB", Tolerance(3, 0.01), jump=Tolerance(16, 0.1)),  # The allocator and the caches make this the coarser of the two.
+    "ledger": Kind("MB", Tolerance(0.3, 0.01), jump=Tolerance(2, 0.1)),  # What the leader counts for its tables.
     "disk": Kind("MB", Tolerance(8, 0.02)),  # Files come and go in pieces of 4 MiB.
-    "files": Kind("", Tolerance(3)),
+    "files": Kind("", Tolerance(1)),
     "snapshot": Kind("MB", Tolerance(0.1, 0.02)),
     "restart": Kind("s", Tolerance(0.15, 0.25)),
     "list": Kind("ms", Tolerance(1, 0.25)),

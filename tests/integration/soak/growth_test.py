@@ -4,6 +4,7 @@ import random
 
 import pytest
 
+from tests.integration.soak.figures import KINDS
 from tests.integration.soak.growth import Tolerance, judge
 
 TOLERANCE = Tolerance(2, 0.01)  # At a level of 100, a rise of 3 in a third is allowed.
@@ -13,11 +14,11 @@ def saw(x, teeth, height=40):
     return height * (x * teeth % 1)
 
 
-def grows(shape, seed, noise=2, samples=150):
+def grows(shape, seed, noise=2, samples=150, jump=None):
     """`shape` is what is added to a level of 100, from x = 0 to 1. One sample in fifty is far too high."""
     dice = random.Random(seed)
     series = [(at, 100 + shape(at / samples) + dice.gauss(0, noise) + 500 * (dice.random() < 0.02)) for at in range(samples)]
-    return judge(series, TOLERANCE).grows
+    return judge(series, TOLERANCE, jump).grows
 
 
 HEALTHY = {
@@ -47,6 +48,30 @@ def test_a_healthy_shape_does_not_grow(name):
 @pytest.mark.parametrize("name", LEAKS)
 def test_a_leak_grows(name):
     assert [seed for seed in range(50) if not grows(LEAKS[name], seed)] == []
+
+
+@pytest.mark.parametrize("moment", [0.05, 0.2, 0.5, 0.8, 0.95])
+def test_a_table_that_doubles_once_grows(moment):
+    assert all(grows(lambda x: 64 * (x > moment) + saw(x, 13, 20), seed, jump=KINDS["memory"].jump) for seed in range(10))
+
+
+@pytest.mark.parametrize("name", [name for name in HEALTHY if "saw" in name] + ["flat", "falling"])
+def test_teeth_and_outliers_are_no_jump(name):
+    assert [seed for seed in range(20) if grows(HEALTHY[name], seed, jump=KINDS["memory"].jump)] == []
+
+
+@pytest.mark.parametrize("kind, before, after, expected", [
+    ("memory", 75, 142, True), ("memory", 545, 1082, True), ("memory", 75, 91, False), ("ledger", 10, 14, True), ("ledger", 10, 12, False)])
+def test_the_soak_allows_only_a_small_jump(kind, before, after, expected):
+    series = [(at, before if at < 60 else after) for at in range(160)]
+    assert judge(series, KINDS[kind].tolerance, KINDS[kind].jump).grows == expected
+
+
+def test_the_soak_finds_a_file_that_is_left_open_at_every_second_restart():
+    def files_grow(leak, seed):
+        dice = random.Random(seed)
+        return judge([(at, 40 + leak * (at // 20) + dice.randrange(3)) for at in range(160)], KINDS["files"].tolerance).grows
+    assert all(files_grow(1, seed) and not files_grow(0, seed) for seed in range(20))
 
 
 def test_noise_above_the_tolerance_is_no_growth():

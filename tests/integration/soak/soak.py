@@ -176,7 +176,7 @@ def check_growth(file: Path) -> Iterator[str]:
     for figure in sorted(figures, key=lambda name: name.split()[::-1]):
         kind = kind_of(figure)
         try:
-            verdict = judge([(sample["tasks"], sample[figure]) for sample in samples if figure in sample], kind.tolerance)
+            verdict = judge([(sample["tasks"], sample[figure]) for sample in samples if figure in sample], kind.tolerance, kind.jump)
         except ValueError as error:
             yield f"{figure}: {error}"
             continue
