@@ -83,15 +83,21 @@ def account_for_follow_ups(calls: Sequence[Call[Any]]) -> Iterator[None]:
         accounts.confirm(number, call.options["attempts"])
 
 
+@app.task(queue="logs", attempts=3, every="5s")
+def print_long_log() -> None:
+    """Only whole chunks are cut out of a log, and the worker sends this in three."""
+    print(("x" * 99 + "\n") * 3000)
+
+
 remind_in_days = tasks.remind_of_cart
 tasks.remind_of_cart = tasks.remind_of_cart.options(delay="5s")
 tasks.send_mail = tasks.send_mail.options(backoff="200ms..2s")
+tasks.fulfil_order = tasks.fulfil_order.options(backoff="200ms..2s")
 # A claim that is lost with a manager must expire before its time limit, or it would count as a failure that no worker has seen.
 tasks.notify_customer = tasks.notify_customer.options(backoff="200ms..2s", timeout="1m")
 tasks.SHIPPING_TIME = timedelta(seconds=10)
 app.task(name="report_often", queue="nightly", attempts=3, every="2s")(tasks.report_yesterday.__wrapped__)
 
 tasks.db = Database()
-tasks.fulfil_order = tasks.fulfil_order.options(backoff="200ms..2s")
 tasks.close_order = close_order
 services.save = services.save_mail = lambda *_: None

@@ -1,9 +1,11 @@
 """The soak's short limits of retention, and how many times a run has passed each."""
+import json
 import tomllib
 from collections.abc import Mapping
 
 from tests.harness.cluster import Cluster
 from tests.harness.paths import ROOT
+from tests.harness.rest import ask
 from tests.harness.waiting import Row
 
 MIB = 1 << 20
@@ -23,10 +25,10 @@ QUEUES = {
     "orders": {"keep-count": 1_000_000, "keep-age": f"{RESULT_SECONDS}s"},
     "stock": {},
     "nightly": {"keep-count": 10},
-    "search": {"keep": "all", "keep-count": 1_000_000},
-    "push": {"max-rate-per-fair-key": "100/s"},
     "upkeep": {"keep-count": 10},
     "logs": {"keep-count": 6},  # These stay for 30 seconds, and the middle of a log is deleted after 10.
+    "search": {"keep": "all", "keep-count": 1_000_000},
+    "push": {"max-rate-per-fair-key": "100/s"},
     "reports": {"keep": "all", "keep-bytes": 4 * MIB},
 }
 
@@ -41,8 +43,17 @@ def shorten(cluster: Cluster, leak: bool) -> None:
         cluster.baton("queue", "set", queue, "--yes", *(f"--{name}={value}" for name, value in settings.items()))
 
 
-def passes(queues: Mapping[str, Row], reports: int, seconds: float, archived_bytes: int) -> dict[str, float]:
-    """Returns for each limit how many times as much has passed through as it keeps."""
+def find_cut_logs(http: str, known: set[str]) -> set[str]:
+    """Returns the further tasks whose log has lost its middle. A request may fail, because tasks expire and leaders change."""
+    def read(path: str, field: str) -> list[Row]:
+        status, text = ask(http, "/api/v1" + path)
+        return list(json.loads(text)[field]) if status == 200 else []
+    tasks = {task["taskId"] for task in read("/tasks?queue=logs&state=done", "tasks")} - known
+    return {task for task in tasks if any("omittedBytes" in piece for piece in read(f"/tasks/{task}/logs", "pieces"))}
+
+
+def passes(queues: Mapping[str, Row], reports: int, seconds: float, archived_bytes: int, cut_logs: int) -> dict[str, float]:
+    """Returns for each limit how many times as much has passed through as it keeps. For logs, that is how many were seen cut."""
     return {
         "results by count": queues["mail"]["done"] / QUEUES["mail"]["keep-count"],
         "results by age": seconds / RESULT_SECONDS,
@@ -50,6 +61,7 @@ def passes(queues: Mapping[str, Row], reports: int, seconds: float, archived_byt
         "results of the cluster": (queues["reminders"]["created"] + queues["search"]["created"]) / FINISHED_MAX,
         "keys by count": queues["mail"]["created"] / QUEUES["mail"]["key-count"],
         "keys by age": seconds / KEY_SECONDS,
+        "logs": cut_logs,
         "dead tasks": seconds / DEAD_SECONDS,
         "history": archived_bytes / ARCHIVE_BYTES,
     }

@@ -39,6 +39,7 @@ class Soak:
         self.accounts = Accounts.create(cluster.folder / "accounts", flags.tasks)
         self.clients = {name: Watched(name, cluster.folder / f"{name}.log") for name in [*STEADY_WORKERS, *DEPLOYED_WORKERS, "sender"]}
         self.archived: dict[str, int] = {}  # The size of each segment that the third center's archive has had.
+        self.cut_logs: set[str] = set()
         self.restarts = 0
         self.began = time.monotonic()
 
@@ -82,6 +83,7 @@ class Soak:
             self.tidy_up()
             if tasks >= (self.restarts + 1) * restart_every:
                 self.show_progress(tasks, sample)
+                self.cut_logs |= retention.find_cut_logs(self.cluster.managers[2].http, self.cut_logs)
                 sample |= self.restart_machine()
                 self.deploy_workers()
             with open(self.flags.samples, "a") as file:
@@ -135,7 +137,8 @@ class Soak:
 
     def finish_work(self) -> None:
         """Runs the reminders that would wait for days, and waits until no task is left."""
-        self.request("/schedules/shop%2Freport_often/pause", {})
+        for schedule in ("report_often", "print_long_log", "resend_orders"):
+            self.request(f"/schedules/shop%2F{schedule}/pause", {})
 
         def unfinished() -> dict[str, int]:
             if reminders := self.request("/tasks?queue=reminders&state=delayed&limit=1000")["tasks"]:
@@ -159,7 +162,8 @@ class Soak:
                 yield f"{sent[name]:,} tasks were sent to {name}, but it has created {queues[name]['created']:,}"
         if violations := sum(metrics(center.http)["baton_audit_violations_total"] for center in self.cluster.centers):
             yield f"the auditors have found {violations:.0f} violations"
-        passes = retention.passes(queues, sent.get("reports", 0), time.monotonic() - self.began, sum(self.archived.values()))
+        passes = retention.passes(queues, sent.get("reports", 0), time.monotonic() - self.began, sum(self.archived.values()),
+                                  len(self.cut_logs))
         print("Times that each limit was passed:", ", ".join(f"{name} {times:.0f}" for name, times in passes.items()))
         yield from (f"the run is too short to pass the limit of {name}" for name, times in passes.items() if times < PASSES_MIN)
 
