@@ -333,15 +333,18 @@ void ShardLogs::reclaim(ShardId erased) {
   if (context_.background == nullptr) return;
   if (!reclaimer_)
     reclaimer_.emplace(context_.loop, *context_.background,
-                       std::bind_front(&KvStore::compact, store_.get()));
+                       std::bind_front(&KvStore::compact, store_.get()),
+                       std::bind_front(&CompactionRoom::fits, &room_.emplace(*store_)));
   const ShardId next(erased.value() + 1);
   for (const auto& [from, to] :
        {std::pair(entity_key(erased, {}), entity_key(next, {})),
         std::pair(survivor_key(erased, {}), survivor_key(next, {})),
         std::pair(result_survivors_from(erased, {}), result_survivors_from(next, {})),
         std::pair(stretch_key(erased, {}), stretch_key(next, {})),
-        std::pair(dedup_key(erased, {}), dedup_key(next, {}))})
+        std::pair(dedup_key(erased, {}), dedup_key(next, {}))}) {
+    room_->note_kept(from, to, 0);
     reclaimer_->add(from, to, store_->table_bytes(from, to));
+  }
 }
 
 void ShardLogs::scrub() {

@@ -149,6 +149,7 @@ class ShardLogs {
   std::size_t copies_opened_ = 0;
   std::vector<std::string> centers_;
   std::function<void(const Status&)> on_failed_;
+  std::optional<CompactionRoom> room_;  // for reclaimer_
   std::optional<Reclaimer> reclaimer_;  // of erased copies
   JobGate gate_;  // Declared last, so that it closes before the other members are destroyed.
 };

@@ -3,6 +3,7 @@ add_library(baton_manager_storage STATIC
   batch_cache.cc
   batch_walk.cc
   collector.cc
+  compaction_room.cc
   damaged_tail.cc
   records/dedup_record.cc
   dedup_records.cc

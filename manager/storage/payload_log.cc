@@ -27,9 +27,7 @@ PayloadLog::PayloadLog(Loop& loop, Worker& worker, Store& store, Options options
   reclaimer_.emplace(
       loop, *options_.background,
       [&store](const std::string& from, const std::string& to) { store.compact(from, to); },
-      [&store](std::uint64_t deleted) {
-        return store.disk().free >= store.room_to_compact(deleted);
-      });
+      std::bind_front(&CompactionRoom::fits, &room_));
   deleted_.emplace(store, *reclaimer_);
   // Reclaim the space that an earlier process collected but did not compact.
   for (const StretchRecord& stretch : table_.all()) {

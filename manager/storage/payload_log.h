@@ -28,6 +28,7 @@
 #include "common/storage/segments/store.h"
 #include "manager/storage/batch_cache.h"
 #include "manager/storage/collector.h"
+#include "manager/storage/compaction_room.h"
 #include "manager/storage/dedup_records.h"
 #include "manager/storage/deleted_ranges.h"
 #include "manager/storage/local_log.h"
@@ -272,6 +273,7 @@ class PayloadLog final : public LocalLog {
   StretchTransfer transfer_{loop_, worker_, store_, options_.shard, *this, repairer_};
   Verifier verifier_{loop_, worker_, store_, *this,
                      std::bind_front(&Repairer::note_damage, &repairer_)};
+  CompactionRoom room_{store_};
   std::optional<Reclaimer> reclaimer_;
   std::optional<DeletedRanges> deleted_;  // feeds reclaimer_
 

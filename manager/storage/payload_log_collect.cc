@@ -193,8 +193,10 @@ void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome&
   const Lsn end = stretch.last.next();
   const std::optional<Lsn> in_segments = store_.segments().first_lsn(shard.value());
   if (!stretch.collected && (!in_segments || stretch.first < *in_segments)) {
-    reclaimer_->add(batch_key(shard.value(), stretch.first), batch_key(shard.value(), end),
-                    stretch.bytes);
+    const std::string from = batch_key(shard.value(), stretch.first);
+    const std::string to = batch_key(shard.value(), end);
+    room_.note_kept(from, to, 0);
+    reclaimer_->add(from, to, stretch.bytes);
   }
   // A process that ended before its compaction has left survivors in the tables that nobody has counted.
   const auto forgotten = [&](const std::string& from, const std::string& to) {
@@ -203,6 +205,7 @@ void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome&
   };
   const auto add_survivors = [&](const std::string& from, const std::string& to,
                                  std::uint64_t deleted) {
+    if (stretch.collected) room_.note_kept(from, to, outcome.kept.bytes);
     deleted_->add(from, to, std::max(deleted, forgotten(from, to)));
   };
   add_survivors(survivor_key(shard, stretch.from), survivor_key(shard, stretch.to),
@@ -222,8 +225,10 @@ void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome&
 template <class Number, class Key>
 void PayloadLog::reclaim_rest(Number from, Number to, const Key& key) {
   const std::uint64_t bytes = store_.table_bytes(key(from), key(to));
-  if (bytes <= Reclaimer::kBytes || from.next() == to)
+  if (bytes <= Reclaimer::kBytes || from.next() == to) {
+    if (bytes > 0) room_.note_kept(key(from), key(to), 0);
     return deleted_->add(key(from), key(to), bytes);
+  }
   const Number middle(from.value() + (to.value() - from.value()) / 2);
   reclaim_rest(from, middle, key);
   reclaim_rest(middle, to, key);

@@ -36,9 +36,24 @@ void Reclaimer::wait(Duration length) {
   }));
 }
 
+bool Reclaimer::choose_next() {
+  const auto fits = [this](const Range& range) {
+    return has_room_(range.from, range.to, range.bytes);
+  };
+  if (fits(ranges_.front())) return true;
+  // Garbage outside a range may be rewritten with it. A store that is mostly garbage therefore needs less
+  // room if it is compacted as a whole. All keys begin with a letter.
+  if (const Range all{"", "\xff", bytes_}; fits(all)) {
+    ranges_ = {all};
+    return true;
+  }
+  std::ranges::rotate(ranges_, ranges_.begin() + 1);
+  return false;
+}
+
 void Reclaimer::start() {
   if (busy_ || ranges_.empty()) return;
-  lacks_room_ = has_room_ && !has_room_(bytes_);
+  lacks_room_ = !choose_next();
   if (lacks_room_) return wait(kLookForRoomAgain);
   loop_.cancel(std::exchange(timer_, 0));
   busy_ = true;

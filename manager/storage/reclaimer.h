@@ -20,10 +20,11 @@ class Reclaimer {
   // Runs on `background` and blocks, so `background` must not be the commit thread.
   using Compact = std::function<void(const std::string& from, const std::string& to)>;
 
-  // Returns whether the disk has room for a compaction while so many bytes wait to be freed.
-  using HasRoom = std::function<bool(std::uint64_t deleted)>;
+  // Returns whether the disk has room to compact [from, to), in which so many bytes wait to be freed.
+  using HasRoom =
+      std::function<bool(const std::string& from, const std::string& to, std::uint64_t deleted)>;
 
-  Reclaimer(Loop& loop, Worker& background, Compact compact, HasRoom has_room = {})
+  Reclaimer(Loop& loop, Worker& background, Compact compact, HasRoom has_room)
       : loop_(loop),
         background_(background),
         compact_(std::move(compact)),
@@ -55,6 +56,8 @@ class Reclaimer {
   };
 
   void wait(Duration length);
+  // Returns true if the first range can be compacted now. It may join or reorder the ranges.
+  bool choose_next();
 
   Loop& loop_;
   Worker& background_;

@@ -21,8 +21,8 @@ namespace {
 // How many tables (8 MiB each) stay open. Others are opened on demand.
 constexpr int kOpenFilesMax = 500;
 constexpr int kFlushesTried = 1000;
-// One step of a compaction writes a few tables before it removes the old ones.
-constexpr std::uint64_t kCompactionStepBytes = std::uint64_t{32} << 20;
+// Room for what others write during a compaction, and for the error of the estimated sizes.
+constexpr std::uint64_t kCompactionMarginBytes = std::uint64_t{8} << 20;
 constexpr char kScratchFile[] = "/000000.dbtmp";  // LevelDB removes such left-over files itself.
 constexpr std::string_view kBeforeAllKeys = "\x01";
 constexpr std::string_view kBehindAllKeys = "\xff\xff\xff\xff";  // keys begin with a letter
@@ -219,9 +219,10 @@ std::uint64_t KvStore::room_to_write(std::uint64_t bytes) const {
 }
 
 std::uint64_t KvStore::room_to_compact(std::uint64_t deleted) const {
-  const std::uint64_t unflushed = unflushed_bytes();
-  const std::uint64_t all = table_bytes() + unflushed;
-  return std::max(unflushed, std::min(all - std::min(all, deleted), kCompactionStepBytes));
+  // A single step may write all that is left before it removes an old table.
+  const std::uint64_t tables = table_bytes();
+  const std::uint64_t left = tables - std::min(tables, deleted);
+  return unflushed_bytes() + std::min(tables, left + kCompactionMarginBytes);
 }
 
 Status KvStore::write(KvBatch& batch) {

@@ -1,4 +1,6 @@
 // Tests the stores with a real disk, loop and storage thread.
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -180,6 +182,100 @@ TEST_CASE("deleted survivors give their room back, though nothing else is writte
   run_until_idle(loop, worker);
 
   CHECK(store->table_bytes("a", "z") < 4 * bytes.size());
+}
+
+// A real directory that reports a limited size, and notices when its files have exceeded it.
+class SmallDisk final : public leveldb::EnvWrapper, public EnvExtras {
+ public:
+  explicit SmallDisk(std::string directory)
+      : EnvWrapper(leveldb::Env::Default()), directory_(std::move(directory)) {}
+
+  void leave_free(std::uint64_t bytes) { capacity_ = used() + bytes; }
+  [[nodiscard]] bool has_overflowed() const { return has_overflowed_; }
+
+  // A compaction takes the most room just before it removes the old tables.
+  leveldb::Status RemoveFile(const std::string& name) override {
+    if (used() > capacity_) has_overflowed_ = true;
+    return target()->RemoveFile(name);
+  }
+  std::uint64_t free_bytes(const std::string& /*directory*/) override {
+    return capacity_ - std::min<std::uint64_t>(capacity_, used());
+  }
+  leveldb::Status sync_directory(const std::string& /*directory*/) override { return {}; }
+  Result<BlockFilePtr> open_block_file(const std::string& name, BlockMode /*mode*/) override {
+    return Status(ErrorCode::kNotFound, name);
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t used() const {
+    std::uint64_t bytes = 0;
+    for (const auto& file : std::filesystem::directory_iterator(directory_)) {
+      std::error_code gone;
+      const std::uintmax_t size = file.file_size(gone);
+      if (!gone) bytes += size;
+    }
+    return bytes;
+  }
+
+  const std::string directory_;
+  std::atomic<std::uint64_t> capacity_ = UINT64_MAX;
+  std::atomic<bool> has_overflowed_ = false;
+};
+
+TEST_CASE("a compaction waits until all that it rewrites fits on the disk") {
+  constexpr std::uint64_t kMiB = std::uint64_t{1} << 20;
+  TempDirectory directory;
+  testing::ManualLoop loop;
+  testing::ManualWorker worker(loop);
+  Random random(1);
+  SmallDisk disk(directory.path + "/store");
+  DurableEnv env(disk);
+  const auto store = Store::open(env, directory.path + "/store").value();
+  PayloadLog::Options options;
+  options.shard = ShardId(3);
+  options.background = &worker;
+  const auto log = PayloadLog::open(loop, worker, *store, random, options).value();
+  // Keeps so many twelfths of each stretch's tasks.
+  const auto keep = [&](std::uint64_t twelfths) {
+    for (const Stretch& stretch : log->closed_stretches(100)) {
+      std::vector<Offset> live;
+      for (Offset offset = stretch.from; offset < stretch.to; offset = offset.next()) {
+        if (offset.value() % 12 < twelfths) live.push_back(offset);
+      }
+      log->collect(stretch, live, {}, [](const Status& status) { CHECK(status.ok()); });
+    }
+    run_until_idle(loop, worker);
+  };
+  const auto reclaim = [&] {
+    log->reclaim_now();
+    for (int i = 0; i < 30; ++i, run_until_idle(loop, worker))
+      loop.advance(std::chrono::seconds(1));
+    REQUIRE_FALSE(disk.has_overflowed());
+  };
+  TaskAttributes attributes;
+  attributes.queue = "mail";
+  const std::string payload(kMiB / 4, 'x');
+  for (int i = 0; i < 17; ++i, run_until_idle(loop, worker))
+    log->append_tasks(attributes, std::vector<std::string_view>(16, payload));
+  keep(12);
+  reclaim();
+  store->compact("a", "z");
+
+  // 45 of 68 MiB stay. Each of these collections finds the garbage of the one before again.
+  disk.leave_free(36 * kMiB);
+  for (const std::uint64_t twelfths : {10U, 9U, 8U}) keep(twelfths);
+  reclaim();
+  CHECK(log->lacks_room_to_reclaim());
+
+  disk.leave_free(60 * kMiB);
+  reclaim();
+  CHECK(store->table_bytes() < 50 * kMiB);
+
+  // A store that is all garbage needs little room.
+  disk.leave_free(14 * kMiB);
+  keep(0);
+  reclaim();
+  CHECK(store->table_bytes() < 5 * kMiB);
 }
 
 // Counts the jobs of another worker.

@@ -9,15 +9,21 @@
 namespace baton::manager {
 namespace {
 
+bool always(const std::string& /*from*/, const std::string& /*to*/, std::uint64_t /*deleted*/) {
+  return true;
+}
+
 struct Rig {
   void settle() { baton::testing::run_until_idle(loop, background); }
 
   baton::testing::ManualLoop loop;
   baton::testing::ManualWorker background{loop};
   std::vector<std::string> compacted;
-  Reclaimer reclaimer{loop, background, [this](const std::string& from, const std::string& to) {
+  Reclaimer reclaimer{loop, background,
+                      [this](const std::string& from, const std::string& to) {
                         compacted.push_back(from + ".." + to);
-                      }};
+                      },
+                      always};
 };
 
 TEST_CASE("small ranges are merged and reclaimed after a quiet period") {
@@ -66,7 +72,7 @@ TEST_CASE("a compaction waits until the disk has room for it") {
   int compactions = 0;
   Reclaimer reclaimer(
       rig.loop, rig.background, [&](const std::string&, const std::string&) { ++compactions; },
-      [&](std::uint64_t) { return has_room; });
+      [&](const auto&...) { return has_room; });
   reclaimer.add("a", "b", Reclaimer::kBytes);
   rig.loop.advance(Reclaimer::kWaitMax);
   rig.settle();
@@ -81,13 +87,39 @@ TEST_CASE("a compaction waits until the disk has room for it") {
   CHECK(reclaimer.bytes() == 0);
 }
 
+TEST_CASE("a range that does not fit holds up no other, and may fit together with all keys") {
+  Rig rig;
+  std::uint64_t garbage_needed = 3000;
+  Reclaimer reclaimer(
+      rig.loop, rig.background,
+      [&](const std::string& from, const std::string& to) {
+        rig.compacted.push_back(from + ".." + to);
+      },
+      [&](const std::string& from, const std::string&, std::uint64_t deleted) {
+        return from == "x" || (from.empty() && deleted >= garbage_needed);
+      });
+  const auto run = [&] {
+    for (int i = 0; i < 20; ++i, rig.settle()) rig.loop.advance(std::chrono::seconds(1));
+  };
+  for (const std::string from : {"a", "m", "x"}) reclaimer.add(from, from + "z", 900);
+  run();
+  CHECK(rig.compacted == std::vector<std::string>{"x..xz"});
+  CHECK(reclaimer.lacks_room());
+
+  garbage_needed = 1800;
+  run();
+  CHECK(rig.compacted == std::vector<std::string>{"x..xz", "..\xff"});
+  CHECK(reclaimer.idle());
+  CHECK(reclaimer.bytes() == 0);
+}
+
 TEST_CASE("queued ranges are dropped when the reclaimer is destroyed") {
   baton::testing::ManualLoop loop;
   baton::testing::ManualWorker background(loop);
   int compactions = 0;
   {
-    Reclaimer reclaimer(loop, background,
-                        [&](const std::string&, const std::string&) { ++compactions; });
+    Reclaimer reclaimer(
+        loop, background, [&](const std::string&, const std::string&) { ++compactions; }, always);
     reclaimer.add("a", "b", Reclaimer::kBytes);
     reclaimer.add("b", "c", 1);
   }
