@@ -19,6 +19,8 @@ constexpr Duration kBusyAfterIndexing = std::chrono::seconds(1);
 constexpr std::size_t kAllOffsets = std::numeric_limits<std::size_t>::max();
 // While events stream in, a topic that has too much garbage is swept this often.
 constexpr Duration kSweepWhileBusyEvery = std::chrono::seconds(20);
+// A sweep that has lacked room is repeated this often.
+constexpr Duration kSweepForRoomEvery = std::chrono::seconds(20);
 constexpr std::size_t kIndexedMeanwhileMax = 16'384;
 
 std::uint64_t weight_of(const StoredEvent& event) {
@@ -115,9 +117,13 @@ void TopicUpkeep::collect_next() {
     if (compact_) sizes_.drop(log_.disk_bytes(*dropped));
     return collect(*dropped, {}, [this] { collect_next(); });
   }
-  while (!to_look_at_.empty()) {
-    const std::optional<Stretch> stretch =
-        log_.closed_stretch(to_look_at_.extract(to_look_at_.begin()).value());
+  for (auto first = to_look_at_.begin(); first != to_look_at_.end();) {
+    const std::optional<Stretch> stretch = log_.closed_stretch(*first);
+    if (stretch && stretch->has_damaged_batch && !has_room_for(*stretch, stretch->bytes)) {
+      ++first;
+      continue;
+    }
+    first = to_look_at_.erase(first);
     if (stretch &&
         (stretch->has_damaged_batch || (stretch->from == stretch->to && stretch->bytes > 0)))
       return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
@@ -144,6 +150,13 @@ std::vector<ResultRecordId> TopicUpkeep::needed_bounds(const Stretch& stretch) c
   return {newest};
 }
 
+// Survivors are written before their stretch is freed, and a write that finds no room stops the manager.
+bool TopicUpkeep::has_room_for(const Stretch& stretch, std::uint64_t kept_bytes) const {
+  // A survivor takes more than its weight, and a stretch that is already collected needs no copy.
+  const std::uint64_t copied = stretch.bytes == 0 ? 0 : 2 * kept_bytes;
+  return copied == 0 || shared_.logs.store().room_to_write(copied) <= shared_.logs.disk().free;
+}
+
 void TopicUpkeep::collect(const Stretch& stretch, std::vector<Offset> kept, Closure then) {
   log_.collect(stretch, std::move(kept), needed_bounds(stretch),
                unless_failed(collecting_, [this, then = std::move(then)] {
@@ -161,6 +174,7 @@ bool TopicUpkeep::is_sweep_due() const {
   const Offset indexed_to = index_.indexed_to();
   const Offset tombstones_from = bounds_of(log_).tombstones_from;
   if (!compact_ || indexed_to < tombstones_from || indexed_to < swept_end_) return false;
+  if (lacked_room_) return shared_.now() - swept_at_ >= kSweepForRoomEvery;
   const std::uint64_t fresh = indexed_to.value() - swept_end_.value();
   const bool is_busy = shared_.now() < busy_until_;
   const bool is_bloated = (has_missed_events_ || sizes_.may_be_bloated()) &&
@@ -249,14 +263,20 @@ void TopicUpkeep::end_stretch(const Stretch& stretch) {
   std::vector<Offset> kept = std::exchange(sweep_.kept, {});
   const std::size_t held = kept_offsets(log_, stretch.from, stretch.to, kAllOffsets).size();
   const std::uint64_t held_bytes = std::exchange(sweep_.held_bytes, 0);
-  const std::uint64_t garbage = held_bytes - std::exchange(sweep_.kept_bytes, 0);
+  const std::uint64_t kept_bytes = std::exchange(sweep_.kept_bytes, 0);
+  const std::uint64_t garbage = held_bytes - kept_bytes;
   const bool is_collected = stretch.bytes == 0;
   const bool must_be_clean =
       stretch.from < sweep_.tombstones_from && index_.swept_to() < sweep_.tombstones_from;
-  const bool is_worth =
-      is_collected
-          ? kept.size() < held || needed_bounds(stretch) != stretch.results
-          : kept.empty() || (kept.size() < held && (must_be_clean || 3 * garbage >= held_bytes));
+  bool is_worth = is_collected ? kept.size() < held || needed_bounds(stretch) != stretch.results
+                               : kept.empty() || (kept.size() < held &&
+                                                  (must_be_clean || 3 * garbage >= held_bytes));
+  if (is_worth && !has_room_for(stretch, kept_bytes)) {
+    is_worth = false;
+    sweep_.lacked_room = true;
+    // The stretch keeps its old values, so the tombstones that follow must stay too.
+    sweep_.tombstones_from = std::min(sweep_.tombstones_from, index_.swept_to());
+  }
   if (!is_worth) sweep_.sizes.add_garbage(garbage);
   sweep_.live += kept.size();
   sweep_.stretch = stretch.last.next();
@@ -273,6 +293,7 @@ void TopicUpkeep::end_sweep() {
   sweeps_ = false;
   swept_end_ = sweep_.indexed_to;
   live_ = sweep_.live;
+  lacked_room_ = sweep_.lacked_room;
   swept_at_ = shared_.now();
   sizes_ = std::exchange(sweep_.sizes, EntitySizes(0));
   for (const auto& [entity, weight] : std::exchange(indexed_meanwhile_, {}))

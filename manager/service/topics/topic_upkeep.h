@@ -44,6 +44,7 @@ class TopicUpkeep {
     EntityIndex::Digest digest{};  // Without it, each entity is looked up.
     Lsn stretch{1};
     std::uint64_t live = 0;
+    bool lacked_room = false;  // It has left out a stretch whose survivors did not fit on the disk.
     std::vector<TimedOffset> tombstones{};
     // Of the current stretch:
     Offset next{};
@@ -58,6 +59,8 @@ class TopicUpkeep {
   void collect_next();
   [[nodiscard]] std::optional<Stretch> next_dropped() const;
   [[nodiscard]] std::vector<ResultRecordId> needed_bounds(const Stretch& stretch) const;
+  // Returns true if the disk has room for the stretch's survivors, which weigh at most `kept_bytes`.
+  [[nodiscard]] bool has_room_for(const Stretch& stretch, std::uint64_t kept_bytes) const;
   void collect(const Stretch& stretch, std::vector<Offset> kept, Closure then);
 
   [[nodiscard]] bool is_sweep_due() const;
@@ -91,6 +94,7 @@ class TopicUpkeep {
   Offset swept_end_{1};
   std::uint64_t live_ = 0;
   MonoTime swept_at_{};
+  bool lacked_room_ = false;
   // With the events that were indexed since.
   EntitySizes sizes_{shared_.logs.log_options().stretch_bytes};
   std::vector<TimedOffset> tombstones_;

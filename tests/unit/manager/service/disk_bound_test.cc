@@ -334,5 +334,28 @@ TEST_CASE_METHOD(OnSmallDisk,
   CHECK(refusal().empty());
 }
 
+TEST_CASE_METHOD(OnSmallDisk,
+                 "an entity topic is not swept while its survivors would fill the disk") {
+  create_topic(/*compact=*/true);
+  for (int i = 0; i < 200; ++i) publish({{std::string(kLarge, 'e'), "", std::to_string(i)}});
+  run_for(1min);
+  std::vector<Event> small;
+  for (int i = 0; i < 200; ++i) {
+    if (i % 5 < 3) small.push_back({"v", "", std::to_string(i)});
+  }
+  publish(small);
+  const std::uint64_t before = metrics().stretches_collected;
+  // The manager removes its spare files meanwhile, and the other program takes their room too.
+  for (int i = 0; i < 6000; ++i, run_for(10ms))
+    disk("m1").set_capacity(disk("m1").disk().used_bytes() + 50'000);
+  CHECK(disk("m1").write_faults_met() == 0);
+  CHECK(metrics().stretches_collected < before + 5);
+
+  leave_free(kMiB);
+  run_for(1min);
+  CHECK(metrics().stretches_collected >= before + 20);
+  CHECK(disk("m1").write_faults_met() == 0);
+}
+
 }  // namespace
 }  // namespace baton::manager::disk_bound_test
