@@ -182,6 +182,43 @@ TEST_CASE("a running task keeps only its newest checkpoint") {
   CHECK((world.checkpoint == saved));
 }
 
+// The followers know of the ack only through the leader's beat, which lists at most 64 batches.
+TEST_CASE("every copy keeps a result until its ack is answered") {
+  const std::size_t acks = GENERATE(1U, 70U);
+  Application world(3, {kStretch});
+  world.send("long", 20);
+  const ShownClaim claim = world.take("long");
+  // Stores results as the intake of operations does, but their acks do not reach the center.
+  ManagerParts& m1 = world.parts("m1");
+  const ShardId shard = m1.logs.active()->shard();
+  std::vector<ResultKey> keys;
+  for (std::size_t i = 0; i < acks; ++i) {
+    const Lsn lsn =
+        m1.logs.writer().append_result({claim.task, claim.token, RecordKind::kResult, "result"});
+    keys.push_back({claim.task, claim.token, RecordKind::kResult, shard, lsn});
+    m1.results.written(keys.back(), m1.context.loop.now());
+    world.run_for(50ms);
+  }
+  world.run_for(5s);
+  for (int i = 0; i < 20; ++i) world.send("other", kLarge);
+  world.purge("other");
+  const auto check_copies_keep = [&](std::size_t results) {
+    world.run_for(1min);
+    for (const std::string name : {"m1", "m2", "m3"}) {
+      INFO(name);
+      const StretchRecord* stretch =
+          world.parts(name).logs.stored(shard)->stretches().find(keys[0].lsn);
+      REQUIRE(stretch != nullptr);
+      CHECK(stretch->collected);
+      CHECK(stretch->results.size() == results);
+    }
+  };
+  check_copies_keep(acks);
+
+  for (const ResultKey& key : keys) m1.results.answered(key);
+  check_copies_keep(0);
+}
+
 TEST_CASE("a running task keeps only as much of its log as its queue allows") {
   OnRealDisks world;
   world.set_queue("long", {.log_bytes = 10 * kLarge});
