@@ -12,6 +12,9 @@ constexpr std::uint64_t kBytesPerUnfinished = 128;
 constexpr std::uint64_t kBytesPerEnded = 256;
 constexpr std::uint64_t kBytesPerKey = 64;
 
+// A waiting task may take less than a byte. Once it has failed, it has a row and a reason.
+constexpr std::uint64_t kBytesPerFailed = 350;
+
 // Returns how many more finished tasks the queue would keep.
 std::uint64_t room_for_results(const QueueDetailView& queue) {
   constexpr std::uint64_t kDoneToTell = 1000;
@@ -24,6 +27,8 @@ std::uint64_t room_for_results(const QueueDetailView& queue) {
 }  // namespace
 
 std::uint64_t Holdings::reserved_bytes() const { return results_to_come * kBytesPerEnded; }
+
+std::uint64_t Holdings::failure_bytes() const { return without_row * kBytesPerFailed; }
 
 std::string Holdings::explain(std::uint64_t used) const {
   struct Kind {
@@ -55,6 +60,7 @@ void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {
     const std::uint64_t unfinished =
         queue.ready + queue.delayed + queue.claimed + queue.held + queue.blocked;
     partial_.unfinished += unfinished;
+    partial_.without_row += queue.ready + queue.delayed - queue.retrying + queue.blocked;
     partial_.dead += queue.dead + queue.quarantined;
     partial_.finished += detail.finished_kept;
     // Keys above a lowered limit go only as new keys come, so they must not keep those out.

@@ -16,10 +16,14 @@ struct Holdings {
   std::uint64_t keys = 0;        // Idempotency keys, as far as their queues may keep them.
   // How many more finished tasks the queues will keep once the unfinished ones have run.
   std::uint64_t results_to_come = 0;
+  // Unfinished tasks that may have no row yet: all but the claimed, held and retrying ones.
+  std::uint64_t without_row = 0;
 
   [[nodiscard]] std::uint64_t count() const { return unfinished + dead + finished + keys; }
   // Returns the memory to set aside for `results_to_come`.
   [[nodiscard]] std::uint64_t reserved_bytes() const;
+  // Returns how much more memory the backlog would take if all its tasks retried or died.
+  [[nodiscard]] std::uint64_t failure_bytes() const;
   // Says what takes the `used` bytes of a center, and what the operator can do about it.
   [[nodiscard]] std::string explain(std::uint64_t used) const;
 };

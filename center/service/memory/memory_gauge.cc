@@ -24,6 +24,14 @@ std::uint64_t excess_of(std::uint64_t value, std::uint64_t over) {
   return value - std::min(value, over);
 }
 
+// Returns the part of the machine's memory that is the maximum. It is a third even if the machine is
+// larger, because an operator who has set the maximum may need the rest for other processes.
+double share_of_machine(const MemoryGauge::Sample& sample) {
+  if (sample.limit == 0 || sample.limit / MemoryGauge::kPeakPerMax >= sample.max)
+    return 1.0 / MemoryGauge::kPeakPerMax;
+  return std::min(1.0, static_cast<double>(sample.max) / static_cast<double>(sample.limit));
+}
+
 }  // namespace
 
 void MemoryGauge::add(const Sample& sample, MonoTime now) {
@@ -33,6 +41,8 @@ void MemoryGauge::add(const Sample& sample, MonoTime now) {
     peak_ = sample;
   }
   used_ = sample.bytes - std::min({discount(sample), sample.max / 3, sample.bytes});
+  const auto if_all_fail = static_cast<double>(used_ + sample.failure_bytes);
+  used_ = std::max(used_, static_cast<std::uint64_t>(if_all_fail * share_of_machine(sample)));
   const std::uint64_t percent = used_ * 100 / std::max<std::uint64_t>(sample.max, 1);
   if (state_at(percent) >= state_ || now - reached_at_ >= kBelowFor) {
     state_ = state_at(percent);

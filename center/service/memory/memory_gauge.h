@@ -5,6 +5,9 @@
 // memory for the next tasks. The gauge therefore remembers how many tasks and keys there were at
 // the peak, and discounts memory as they go. The discount is an estimate, so it is at most a third
 // of the maximum. A process that goes on growing is stopped in any case.
+//
+// A backlog grows when its tasks fail, and no refusal can stop that. So the gauge also takes the
+// share of the whole machine that the center would need then, and reports the greater share.
 #pragma once
 
 #include <cstdint>
@@ -19,11 +22,16 @@ class MemoryGauge {
  public:
   // Below this share of the maximum, in percent, it does not matter what is freed or discounted.
   static constexpr std::uint64_t kRelaxedBelow = 60;
+  // A center that catches up holds its old ledger, the leader's snapshot and the new ledger at once.
+  // Writing a snapshot or restarting takes less.
+  static constexpr std::uint64_t kPeakPerMax = 3;
 
   struct Sample {
     std::uint64_t bytes = 0;  // The process's memory, and what is set aside for results.
     std::uint64_t items = 0;  // The tasks and keys in the ledger.
     std::uint64_t max = 0;
+    std::uint64_t failure_bytes = 0;  // What comes on top if the whole backlog fails.
+    std::uint64_t limit = 0;          // What the kernel allows, or 0 if that is unknown.
   };
 
   void add(const Sample& sample, MonoTime now);

@@ -6,10 +6,6 @@
 namespace baton::center {
 namespace {
 
-// A center that catches up holds its old ledger, the leader's snapshot and the new ledger at once.
-// Writing a snapshot or restarting takes less.
-constexpr std::uint64_t kPeakPerMax = 3;
-
 // Between two measurements, even tasks of 1 KiB take at most a hundredth of the maximum.
 constexpr std::uint64_t kMaxBytesPerTask = std::uint64_t{100} << 10;
 constexpr std::uint64_t kTasksPerMeasurement = 4096;
@@ -34,7 +30,7 @@ MemoryWatch::MemoryWatch(const Loop& loop, Logger& logger, const std::string& na
 void MemoryWatch::read_limit() {
   const std::uint64_t limit = probe_.limit();
   if (limit == 0 || std::exchange(limit_, limit) == limit) return;
-  last_.set_max_bytes(max_.value_or(limit / kPeakPerMax));
+  last_.set_max_bytes(max_.value_or(limit / MemoryGauge::kPeakPerMax));
   if (last_.max_bytes() <= limit / 2) return;
   logger_.warn("--memory-max leaves little room",
                {kv("max_bytes", last_.max_bytes()), kv("limit_bytes", limit),
@@ -68,7 +64,7 @@ void MemoryWatch::measure(const Ledger& ledger, std::size_t queues_to_count) {
     probe_.trim();
     bytes = probe_.used() + holdings.reserved_bytes();
   }
-  gauge_.add({bytes, holdings.count(), max}, loop_.now());
+  gauge_.add({bytes, holdings.count(), max, holdings.failure_bytes(), limit_}, loop_.now());
 
   const v1::MemoryState before = last_.state();
   last_.set_used_bytes(gauge_.used());
