@@ -81,7 +81,8 @@ spec:
           livenessProbe: {httpGet: {path: /livez, port: http}, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6}
           readinessProbe: {httpGet: {path: "/readyz", port: http}, periodSeconds: 2, timeoutSeconds: 2}
           resources:
-            requests: {cpu: 250m, memory: 256Mi}
+            # Request at least --memory-max, because a node that is short of memory first evicts the pods above their request.
+            requests: {cpu: 250m, memory: 1536Mi}
             # A third of this is the center's --memory-max, near which new tasks are refused.
             limits: {memory: 4Gi}
           volumeMounts:

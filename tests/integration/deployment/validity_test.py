@@ -22,6 +22,14 @@ def test_compose_takes_its_file():
         assert "build" not in service or Path(os.path.normpath(Path(service["build"]["context"], service["build"]["dockerfile"]))).exists()
 
 
+def test_a_center_requests_at_least_its_default_memory_max():
+    centers, = (one for one in yaml.safe_load_all((DEPLOY / "kubernetes/cluster/centers.yaml").read_text()) if one["kind"] == "StatefulSet")
+    resources = centers["spec"]["template"]["spec"]["containers"][0]["resources"]
+    sizes = resources["requests"]["memory"], resources["limits"]["memory"]
+    request, limit = (int(size[:-2]) * {"Mi": 1, "Gi": 1024}[size[-2:]] for size in sizes)
+    assert limit / 3 <= request <= limit
+
+
 def test_an_api_server_takes_the_manifests_and_the_secrets(tmp_path):
     def complaints(objects: list[dict]) -> str:
         done = kubectl("apply", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "-f", "-",
