@@ -13,6 +13,10 @@ constexpr std::size_t kQueuesPerTick = 256;
 constexpr std::size_t kQueuesPerEntry = 16;
 constexpr std::uint64_t kTicksPerLimit = 10;
 constexpr Duration kTrimEvery = std::chrono::seconds(5);
+// Adding up the ledger's size visits all its pages and ordering keys.
+constexpr std::uint64_t kTicksPerLedgerSize = 3;
+// A smaller ledger is not worth the pause of a trim.
+constexpr std::uint64_t kLedgerBytesToTrim = std::uint64_t{2} << 20;
 
 std::string whole_mib(std::uint64_t bytes) { return std::to_string(bytes >> 20); }
 
@@ -42,7 +46,16 @@ void MemoryWatch::read_limit() {
 void MemoryWatch::tick(const Ledger& ledger) {
   if (last_.max_bytes() == 0) return;
   if (++ticks_ % kTicksPerLimit == 0) read_limit();
+  if (ticks_ % kTicksPerLedgerSize == 0) trim_if_halved(ledger);
   measure(ledger, kQueuesPerTick);
+}
+
+void MemoryWatch::trim_if_halved(const Ledger& ledger) {
+  const std::uint64_t bytes = ledger.totals().memory_bytes;
+  ledger_peak_ = std::max(ledger_peak_, bytes);
+  if (ledger_peak_ < kLedgerBytesToTrim || bytes > ledger_peak_ / 2) return;
+  ledger_peak_ = bytes;
+  probe_.trim();
 }
 
 bool MemoryWatch::on_entry(const Ledger& ledger) {

@@ -2,6 +2,8 @@
 //
 // It measures once a second, and after every few thousand new tasks, so that a fast producer cannot
 // fill the memory between two measurements. It only reads the ledger, which knows nothing of memory.
+//
+// It gives free memory back to the kernel near the maximum, and whenever the ledger has halved.
 #pragma once
 
 #include <cstddef>
@@ -36,6 +38,7 @@ class MemoryWatch {
 
  private:
   void read_limit();
+  void trim_if_halved(const Ledger& ledger);
   void measure(const Ledger& ledger, std::size_t queues_to_count);
   void log_change(v1::MemoryState before) const;
 
@@ -48,7 +51,8 @@ class MemoryWatch {
   v1::CenterMemory last_;
   std::uint64_t limit_ = 0;
   std::uint64_t ticks_ = 0;
-  std::uint64_t created_ = 0;  // The ledger's count of tasks at the last measurement.
+  std::uint64_t created_ = 0;      // The ledger's count of tasks at the last measurement.
+  std::uint64_t ledger_peak_ = 0;  // Its largest size in bytes since it has last halved.
   MonoTime next_trim_{};
 };
 

@@ -60,4 +60,31 @@ TEST_CASE_METHOD(Bench, "no memory is set aside for the failure of a task that h
   CHECK(counter.last().without_row == 6);
 }
 
+TEST_CASE_METHOD(Bench, "far below its maximum, a center trims once its ledger has halved") {
+  MemoryWatch watch = watch_with(1000 * kMiB, 0);
+  const auto pass_seconds = [&] {
+    for (int second = 0; second < 6; ++second) watch.tick(world.ledger());
+  };
+  TaskOptions options;
+  std::vector<TaskId> tasks;
+  while (world.ledger().totals().memory_bytes < 3 * kMiB) {
+    for (int i = 0; i < 100; ++i) {
+      options.name = options.type = std::string(190, 'n') + std::to_string(tasks.size());
+      tasks.push_back(world.add(manager, options));
+    }
+    pass_seconds();
+  }
+  REQUIRE(world.set({.keep = KeepFinished::kNone}).ok());
+  const auto cancel_until = [&](std::size_t left) {
+    for (; tasks.size() > left; tasks.pop_back()) world.act(TaskAction::kCancel, tasks.back());
+    pass_seconds();
+  };
+  cancel_until(tasks.size() * 3 / 4);
+  CHECK(trims == 0);
+  cancel_until(0);
+  CHECK(trims == 1);
+  pass_seconds();
+  CHECK(trims == 1);
+}
+
 }  // namespace baton::center::memory_watch_test
