@@ -242,8 +242,8 @@ void CenterNode::on_entry(const Effects& effects) {
 
 // A catch-up holds two ledgers for a moment, which is what the room above the maximum is for.
 void CenterNode::check_memory() {
-  if (replica_->host() == nullptr || replica_->is_catching_up()) return;
-  memory_->tick(replica_->host()->ledger());
+  if (replica_->host() == nullptr) return;
+  if (!replica_->is_catching_up()) memory_->tick(replica_->host()->ledger());
   tell_memory();
 }
 
@@ -252,7 +252,9 @@ void CenterNode::tell_memory() {
   if (memory_->last().max_bytes() == 0) return;
   context_.loop.post(gate_.on_loop([this] {
     if (failed_) return;
-    replica_->fellows().set_memory(memory_->last());
+    // A ledger that is about to be replaced says nothing about the cluster's backlog.
+    replica_->fellows().set_memory(replica_->is_catching_up() ? v1::CenterMemory()
+                                                              : memory_->last());
     tell_room();
   }));
 }

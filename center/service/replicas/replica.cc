@@ -170,6 +170,10 @@ bool Replica::may_serve() const {
          log_->group().committed_configuration().founders.empty();
 }
 
+bool Replica::is_catching_up() const {
+  return receiver_ && (receiver_->is_busy() || (log_ && log_->group().needs_snapshot()));
+}
+
 std::string Replica::why_no_quorum() const {
   if (!log_) return "this center belongs to no cluster yet";
   const RaftGroup& group = log_->group();

@@ -66,8 +66,8 @@ class Replica final : public ServerHandler {
   [[nodiscard]] CatchUpSender& sender() { return *sender_; }
   // Returns true if it leads, and all founders have joined.
   [[nodiscard]] bool may_serve() const;
-  // Returns true while it fetches or loads another center's snapshot.
-  [[nodiscard]] bool is_catching_up() const { return receiver_ && receiver_->is_busy(); }
+  // Returns true while it needs, fetches or loads another center's snapshot.
+  [[nodiscard]] bool is_catching_up() const;
   // Returns "" if it leads, or keeps up with a leader.
   [[nodiscard]] std::string why_no_quorum() const;
   // Adds what its hosts have counted.

@@ -4,9 +4,12 @@ import json
 import pika
 import pytest
 
+from tests.harness.daemon import set_flag
 from tests.harness.rest import ask, await_metrics, claims, metrics, new_claim, operate, post
 from tests.harness.waiting import PATIENCE, await_condition
-from tests.integration.memory.backlog import fill, fill_with_children, status
+from tests.integration.centers.mishaps import back_up, go_back
+from tests.integration.memory.backlog import fill, fill_with_children, send_batch, status
+from tests.integration.releases.directories import SNAPSHOTS
 
 ROOM = 20 << 20
 
@@ -87,3 +90,33 @@ def test_the_center_with_the_least_memory_decides_whoever_leads(cluster):
         await_refusal(manager, small)
     cluster.baton("queue", "purge", "backlog", "--yes")
     await_room(cluster)
+
+
+@pytest.mark.cluster(centers=3, managers=1, center_arguments=SNAPSHOTS)
+def test_a_center_has_no_say_until_it_has_caught_up(cluster):
+    manager, away = cluster.managers[0], cluster.group.followers()[0]
+    back_up(cluster, away)
+    leader = cluster.group.leader()
+    snapshots = metrics(leader.http)["baton_ledger_snapshots_total"]
+    while metrics(leader.http)["baton_ledger_snapshots_total"] < snapshots + 10:
+        send_batch(cluster, 50)
+    go_back(away)
+    # The others write no more snapshots, and cannot read those that they have.
+    others = [center for center in cluster.centers if center is not away]
+    for center in others:
+        set_flag(center, "--snapshot-log-bytes", "64MiB")
+        center.restart()
+    hidden = {file: file.rename(cluster.folder / f"{center.name}-{file.name}")
+              for center in others for file in list(center.data.glob("snapshots/*"))}
+    away.arguments += ["--memory-max", "64KiB"]
+    away.start()
+
+    away.await_said("cannot catch up")
+    await_metrics(away, {"baton_center_memory_refusing": 1})
+    await_condition(lambda: not status(cluster)["memory_refusing"], PATIENCE, "its old ledger does not count")
+    await_room(cluster)
+
+    for place, file in hidden.items():
+        file.rename(place)
+    away.await_said("caught up by transfer")
+    await_refusal(manager, away)
