@@ -1,5 +1,6 @@
 #include "client/bearer/bearer_claims.h"
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <ranges>
@@ -21,6 +22,9 @@ constexpr std::size_t kSplitSessionsMax = kBearerSessionsMax / 4;
 constexpr std::size_t kWishesMax = 8192;
 // An idle session is kept this long, so that a polling consumer stays attached between polls.
 constexpr Duration kBearerSessionKept = std::chrono::seconds(60);
+// Behind a load balancer, the consumer spends its next few waits at other managers.
+constexpr int kWaitsKept = 6;
+constexpr Duration kLongestWaitCounted = std::chrono::seconds(60);
 constexpr Duration kCheckPatience = std::chrono::seconds(2);
 constexpr Duration kSweepEvery = std::chrono::seconds(5);
 
@@ -39,6 +43,11 @@ std::string session_key(const ClaimWish& wish) {
   std::string key;
   for (const std::string& queue : wish.queues) key.append(key.empty() ? "" : ",").append(queue);
   return key + ' ' + std::to_string(wish.lease.count()) + ' ' + wish.consumer;
+}
+
+MonoTime kept_until(const BearerSession& session) {
+  const Duration wait = std::min(session.last_wait(), kLongestWaitCounted);
+  return session.used_at() + std::max(kBearerSessionKept, kWaitsKept * wait);
 }
 
 // Returns the session with this key, and those that were split off it.
@@ -222,7 +231,7 @@ bool BearerClaims::drop_longest_idle() {
 void BearerClaims::sweep() {
   const MonoTime now = env_->loop.now();
   std::erase_if(sessions_, [now](const auto& entry) {
-    return entry.second->idle() && now >= entry.second->used_at() + kBearerSessionKept;
+    return entry.second->idle() && now >= kept_until(*entry.second);
   });
   if (!sessions_.empty()) sweep_turns_.by(now + kSweepEvery);
 }

@@ -50,6 +50,7 @@ BearerSession::BearerSession(BearerEnvironment& environment, Uuid id, const Clai
 
 void BearerSession::add(WishId id, const ClaimWish& wish) {
   const Duration wait = wish.wait;
+  last_wait_ = wait;
   const MonoTime now = env_.loop.now();
   wishes_.emplace(id, Wish{.tasks_max = wish.tasks_max,
                            .waits = wait > Duration(0),

@@ -50,6 +50,7 @@ class BearerSession {
   // Returns true if a long wait has ended without a task, and no task has come since.
   [[nodiscard]] bool has_run_dry() const { return has_run_dry_; }
   [[nodiscard]] MonoTime used_at() const { return used_at_; }
+  [[nodiscard]] Duration last_wait() const { return last_wait_; }
 
  private:
   enum class Stage : std::uint8_t {
@@ -101,6 +102,7 @@ class BearerSession {
   const Events events_;
   Wishes wishes_;
   MonoTime used_at_;
+  Duration last_wait_{0};  // that of the newest wish
   bool has_run_dry_ = false;
   // The size of the largest task in the last TASKS frame. The initial value is a guess.
   std::size_t task_bytes_ = std::size_t{64} << 10;

@@ -255,6 +255,14 @@ TEST_CASE_METHOD(BearerWorld, "who polls is one consumer with its name, also aft
   CHECK(consumers().at(0).session == before[0].session);
 }
 
+TEST_CASE_METHOD(BearerWorld, "a session is kept while its worker waits at other managers") {
+  CHECK(tasks_of(wish(1, 15s)).empty());
+  run_for(85s);
+  CHECK(consumers().at(0).connected);
+  run_for(15s);
+  CHECK_FALSE(consumers().at(0).connected);
+}
+
 TEST_CASE_METHOD(BearerWorld,
                  "bearers are told that the center is away, and go on when it is back") {
   produce();
