@@ -19,6 +19,9 @@ constexpr Duration kDeathsLate = std::chrono::seconds(2);
 constexpr int kRestPerRound = 4;  // times as long as the round took
 constexpr Duration kMaintenanceRestMax =
     std::chrono::seconds(1);  // It may have waited for the center.
+// With several centers, each count costs an entry of the history. While the counts stay the same, they
+// are read at every third tick, which still drops the surplus of a long queue within a second.
+constexpr Duration kUnchangedCountsRest = std::chrono::milliseconds(700);
 constexpr std::uint32_t kQueuesListedAtOnce = 1000;
 
 bool needs_watching(const Queue& queue) {
@@ -57,11 +60,13 @@ void Maintenance::tick() {
   const bool sweeps = leads_ && now >= next_sweep_;
   if (sweeps) next_sweep_ = now + kMaintenanceSweepsEvery;
   if (leads_ && !is_sweeping_) sweep_bindings();
+  is_counting_ = sweeps || now >= next_count_;
   to_count_.clear();
+  counts_.clear();
   for (const auto& [name, queue] : parts_.registry.topology().queues()) {
     tend(queue, door, sweeps);
     const bool is_due = sweeps && DeadLettering::cares_for(*queue);
-    if (leads_ && !queue->stored.deleted() && (is_due || needs_watching(*queue)))
+    if (leads_ && !queue->stored.deleted() && (is_due || (is_counting_ && needs_watching(*queue))))
       to_count_[queue->tasks] = queue;
   }
   count("");
@@ -178,6 +183,10 @@ void Maintenance::count(const std::string& cursor) {
   if (next == to_count_.end()) {
     const MonoTime now = parts_.loop.now();
     next_round_ = now + std::min(kRestPerRound * (now - began_), kMaintenanceRestMax);
+    if (is_counting_) {
+      next_count_ = counts_ == last_counts_ ? began_ + kUnchangedCountsRest : now;
+      last_counts_.swap(counts_);
+    }
     is_busy_ = false;
     return;
   }
@@ -195,6 +204,8 @@ void Maintenance::count(const std::string& cursor) {
 
 void Maintenance::on_count(const QueuePtr& queue, const client::QueueInfo& info) {
   if (!parts_.registry.topology().current(*queue)) return;
+  if (needs_watching(*queue))
+    counts_.insert(counts_.end(), {info.ready, info.claimed, info.dead, info.done});
   if (info.dead > 0 && DeadLettering::cares_for(*queue)) parts_.dead_lettering.search(queue);
   if (info.dead == 0 && queue->arguments.dead_letter_exchange) expire_if_unused(queue, kDeathsLate);
   const bool may_be_too_long = info.ready > or_unlimited(queue->arguments.max_length) ||

@@ -10,6 +10,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "gateway/amqp/broker/dead_lettering.h"
 #include "gateway/amqp/cluster/consumers.h"
@@ -59,11 +60,15 @@ class Maintenance {
   const Parts parts_;
   bool leads_ = false;
   bool is_sweeping_ = false;
+  bool is_counting_ = false;  // in this round
   bool is_busy_ = false;      // with a round of questions
   MonoTime began_{};          // that round
   MonoTime current_since_{};  // the catalog
   MonoTime next_round_{};
   MonoTime next_sweep_{};
+  MonoTime next_count_{};
+  std::vector<std::uint64_t> counts_;         // of the watched queues, in this round
+  std::vector<std::uint64_t> last_counts_;    // in the last round that counted
   std::map<std::string, MonoTime> up_at_;     // when each manager that holds something was last up
   std::map<std::string, QueuePtr> to_count_;  // by Baton's queue
   std::set<std::uint64_t> trimming_;          // ids of queues

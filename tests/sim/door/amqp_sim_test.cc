@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "center/service/center_node.h"
 #include "manager/service/manager_parts.h"
 #include "tests/sim/door/door_cluster.h"
 #include "tests/support/amqp_caller.h"
@@ -205,6 +206,42 @@ TEST_CASE("a consumer has its turn at messages that are published right after it
   callers[0].send(message + message + message + message);
 
   for (testing::AmqpCaller& caller : callers) CHECK(deliveries(caller) == 2);
+}
+
+TEST_CASE("an unchanged queue is counted less often, and still loses its surplus within a second") {
+  SimPlan plan;
+  plan.sync_time_max = plan.worker_delay_max = 1ms;
+  plan.stretch_bytes = plan.snapshot_log_bytes = 1 << 20;
+  SimWorld world(1, plan);
+  DoorCluster cluster(world);
+  world.scheduler.run_for(5s);
+  const auto queries_in_10s = [&] {
+    world.scheduler.run_for(3s);
+    const std::uint64_t before = cluster.center().center()->metrics().queries;
+    world.scheduler.run_for(10s);
+    return cluster.center().center()->metrics().queries - before;
+  };
+  testing::AmqpCaller caller;
+  cluster.amqp_door(1).lock()->accept(caller.stream());
+  caller.send(testing::amqp_opening() +
+              amqp_methods(QueueDeclare{.queue = "grave"}, BasicConsume{"grave", "c"}));
+  const std::uint64_t unwatched = queries_in_10s();
+  const Table short_queue{{{"x-dead-letter-exchange", Value::of_text("")},
+                           {"x-dead-letter-routing-key", Value::of_text("grave")},
+                           {"x-max-length", Value::of_integer(1)}}};
+  caller.send(amqp_methods(QueueDeclare{.queue = "q", .arguments = short_queue}));
+  CHECK(queries_in_10s() <= unwatched + 25);  // Counting at every tick would add 40.
+
+  const std::string message = testing::amqp_publish({.routing_key = "q", .body = "m"});
+  caller.send(message);
+  for (int phase = 0; phase < 8; ++phase) {
+    world.scheduler.run_for(1s + phase * 100ms);
+    caller.send(message);
+    world.scheduler.run_for(1s);
+    int dead_letters = 0;
+    REQUIRE(caller.listen([&](const BasicDeliver&) { ++dead_letters; }));
+    CHECK(dead_letters == 1);
+  }
 }
 
 TEST_CASE("a publisher is blocked while the disk is full, and then its message is confirmed") {
