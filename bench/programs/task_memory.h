@@ -30,9 +30,10 @@ struct KindOfTask {
   const char* name = "";
   std::size_t bytes_max = 0;  // what docs/internals/rules.md allows
   bool is_delayed = false;
-  bool has_key = false;      // an idempotency key, and a timeout
-  bool is_reminder = false;  // a title of 35 characters, and `latest` with a key of 20
-  bool finishes = false;     // with a result
+  bool has_key = false;       // an idempotency key, and a timeout
+  bool has_deadline = false;  // a total timeout, which needs a row of options, as a parent does
+  bool is_reminder = false;   // a title of 35 characters, and `latest` with a key of 20
+  bool finishes = false;      // with a result
   bool dies = false;
   bool is_alone = false;  // 4,095 tasks that are finished and forgotten follow each one
 };
@@ -41,6 +42,7 @@ inline constexpr KindOfTask kKindsOfTask[] = {
     {.name = "waiting", .bytes_max = 40},
     {.name = "delayed", .bytes_max = 80, .is_delayed = true},
     {.name = "waiting, with a key and a timeout", .bytes_max = 130, .has_key = true},
+    {.name = "waiting, with a total timeout", .bytes_max = 250, .has_deadline = true},
     {.name = "a reminder", .bytes_max = 300, .is_delayed = true, .is_reminder = true},
     {.name = "finished, with a result", .bytes_max = 250, .finishes = true},
     {.name = "finished, with a result and a key",
@@ -96,6 +98,7 @@ class ApplicationFeed {
       options.attempt_timeout = std::chrono::minutes(5);
       run.key_hash = {Uuid{random, sent_}};
     }
+    if (kind_.has_deadline) options.total_timeout = std::chrono::hours(24);
     if (kind_.is_reminder) {
       const std::string order =
           std::to_string(10'000'000'000 + (random >> 40) % 100 * 100'000'000 + sent_);
