@@ -5,14 +5,14 @@
 namespace baton::center {
 namespace {
 
-// Returns the task itself if it holds its key or has dependents, or else its parent if that is unfinished.
+// Returns the task itself if it holds its key or has dependents, or else its parent if that may
+// still run. A dead parent can be redriven only after the children that it died of.
 TaskId spared_under(const Tables& tables, TaskId task) {
   const TaskFacts facts = facts_of(tables, task);
   if (facts.order_key != kNoSlot && tables.order_keys[facts.order_key].holder == task) return task;
   if (FamilyTable::next(tables.families.dependents, task, TaskId(1))) return task;
   const TaskId parent = origin_of(tables, task, facts).parent;
-  if (!parent || facts_of(tables, parent).has_ended_for_good()) return {};
-  return facts_of(tables, parent).state == TaskState::kDead ? TaskId() : parent;
+  return !parent || facts_of(tables, parent).has_ended_for_good() ? TaskId() : parent;
 }
 
 }  // namespace

@@ -201,7 +201,7 @@ bool Oracle::is_spared(TaskId id) {
   const OracleTask& task = tasks[id];
   const bool holds = task.order_key && queue_of(task).order_keys[*task.order_key].holder == id;
   if (holds && !has(Mistake::kHolderExpires)) return true;
-  const bool has_parent = task.options.parent && tasks[task.options.parent].unfinished();
+  const bool has_parent = task.options.parent && tasks[task.options.parent].may_run_again();
   if (has_parent && !has(Mistake::kChildExpires)) return true;
   return !has(Mistake::kDependencyExpires) && std::ranges::any_of(alive_, [&](TaskId other) {
     const auto bond = tasks[other].after.find(id);

@@ -282,7 +282,9 @@ TEST_CASE_METHOD(SparingWorld, "a dead task expires only once no task waits to r
 }
 
 TEST_CASE_METHOD(SparingWorld, "a dead child expires only once its parent has ended") {
+  // The parent has a dependent, so that it does not expire itself.
   const Grant parent = run({.on_failed = FailurePolicy::kWait});
+  add(m, {.after = {parent.task}, .on_failed = FailurePolicy::kWait}, "other");
   const bool awaited = GENERATE(false, true);
   const TaskId child =
       die({.parent = parent.task, .parent_token = parent.token, .awaited = awaited});
@@ -292,10 +294,8 @@ TEST_CASE_METHOD(SparingWorld, "a dead child expires only once its parent has en
   check_spared(child);
   const auto action = GENERATE(TaskAction::kComplete, TaskAction::kCancel, TaskAction::kKill);
   REQUIRE(act(action, parent.task).status.ok());
-  if (awaited && action == TaskAction::kKill) {
-    // As after a discard, the outcome stays for a parent that can still be redriven.
-    settle();
-    CHECK(state(child) == kCancelled);
+  if (action == TaskAction::kKill) {
+    check_spared(child);  // The parent can still be redriven.
     REQUIRE(act(TaskAction::kDiscard, parent.task).status.ok());
   }
   check_expires(child);
