@@ -17,7 +17,7 @@ namespace baton::center {
 namespace {
 
 // A page ends early after this many steps, so that a query cannot stall the event loop.
-constexpr std::uint64_t kStepsOfListMax = std::uint64_t{1} << 20;
+constexpr std::uint64_t kStepsOfListMax = std::uint64_t{1} << 16;
 
 // The cursor of a task list is the id of the next task to examine.
 std::optional<TaskId> parse_cursor(std::string_view cursor) {

@@ -44,13 +44,6 @@ class OrderTable : public NamedTable<OrderKey> {
     key.name = name;
     return add(std::move(key));
   }
-
-  [[nodiscard]] std::size_t memory_bytes() const {
-    std::size_t bytes = NamedTable::memory_bytes();
-    for (std::uint32_t slot = 0; slot < slots(); ++slot)
-      bytes += (*this)[slot].behind ? sizeof(TaskSeries) + (*this)[slot].behind->memory_bytes() : 0;
-    return bytes;
-  }
 };
 
 }  // namespace baton::center

@@ -223,6 +223,8 @@ std::size_t QueueTable::memory_bytes() const {
                       gone_names_.memory_bytes();
   for (const auto& queue : queues_) {
     if (queue->stay == QueueStay::kGone) continue;
+    // Visiting the series of all ordering keys would take too long.
+    bytes += queue->blocked * TaskSeries::kTaskBytes;
     bytes += sizeof(Queue) + queue->levels.capacity() * sizeof(Level);
     for (const Level& level : queue->levels) {
       bytes += memory_of(level.plain) + level.fair.memory_bytes() + level.by_needs.memory_bytes();

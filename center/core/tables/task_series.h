@@ -20,6 +20,7 @@ namespace baton::center {
 class TaskSeries {
  public:
   using Place = std::uint32_t;  // starts at 1; wraps around, but no series is that long
+  static constexpr std::size_t kTaskBytes = 12;
 
   [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] std::size_t size() const { return size_; }
@@ -105,12 +106,6 @@ class TaskSeries {
   }
   void restore_next(Place next) { next_ = next; }
 
-  [[nodiscard]] std::size_t memory_bytes() const {
-    std::size_t bytes = chunks_.capacity() * sizeof(chunks_[0]);
-    for (const auto& chunk : chunks_) bytes += chunk->capacity() * sizeof(Entry);
-    return bytes;
-  }
-
  private:
   // The id is split in halves so that an entry takes 12 bytes.
   struct Entry {
@@ -123,6 +118,7 @@ class TaskSeries {
     std::uint32_t high;
     Place place;
   };
+  static_assert(sizeof(Entry) == kTaskBytes);
   using Chunk = std::vector<Entry>;
   static constexpr std::size_t kChunk = kPageBytesMax / sizeof(Entry);
 
