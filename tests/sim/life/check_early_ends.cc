@@ -30,17 +30,6 @@ bool was_purged(const LifeTasks& tasks, const LifeTask& task) {
   });
 }
 
-// Returns true if a nack, a child or a dependency may have killed the task. Leases are too long for
-// a run to reach the default expiry limit.
-bool may_have_failed(const LifeTasks& tasks, const LifeTask& task) {
-  if (!task.wish->options.after.empty()) return true;
-  if (tasks.was_ever(Kind::kLossLimit, task.wish->queue)) return true;
-  return std::ranges::any_of(task.operations, [](const LifeOperation& operation) {
-    const bool ends = operation.action == Action::kNack || operation.action == Action::kAck;
-    return ends && operation.outcome != Outcome::kFail;
-  });
-}
-
 // Returns the shortest time limit that explains this end, or nullopt if there is none or another
 // cause is possible.
 std::optional<Millis> time_of_end(const LifeTasks& tasks, const LifeTask& task, FinalState state) {
@@ -48,7 +37,7 @@ std::optional<Millis> time_of_end(const LifeTasks& tasks, const LifeTask& task, 
   const std::string& queue = task.wish->queue;
   if (state == FinalState::kCancelled && !was_purged(tasks, task))
     return stated_or(options.time_to_live, shortest_of(tasks, queue, Kind::kTimeToLive));
-  if (state != FinalState::kDead || may_have_failed(tasks, task)) return std::nullopt;
+  if (state != FinalState::kDead || tasks.may_have_failed(task)) return std::nullopt;
   const auto total =
       stated_or(options.total_timeout, shortest_of(tasks, queue, Kind::kTotalTimeout));
   const auto wait = stated_or(options.wait_timeout, std::nullopt);

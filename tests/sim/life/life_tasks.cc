@@ -322,9 +322,28 @@ bool LifeTasks::queue_may_cancel(const LifeTask& task) const {
     if (change.queue != task.wish->queue) return false;
     // A purge does not affect tasks requested after it was confirmed.
     if (change.kind == QueueNote::Kind::kPurge) return task.asked < change.end;
-    return change.kind == QueueNote::Kind::kTimeToLive ||
-           change.kind == QueueNote::Kind::kDiscardDead;
+    return change.kind == QueueNote::Kind::kTimeToLive;
   });
+}
+
+bool LifeTasks::may_have_failed(const LifeTask& task) const {
+  if (!task.wish->options.after.empty()) return true;
+  if (was_ever(QueueNote::Kind::kLossLimit, task.wish->queue)) return true;
+  return std::ranges::any_of(task.operations, [](const LifeOperation& operation) {
+    const bool ends = operation.action == Action::kNack || operation.action == Action::kAck;
+    return ends && operation.outcome != Outcome::kFail;
+  });
+}
+
+bool LifeTasks::may_have_expired(const LifeTask& task) const {
+  if (task.wish == nullptr || !was_ever(QueueNote::Kind::kDiscardDead, task.wish->queue))
+    return false;
+  const TaskOptions& options = task.wish->options;
+  // A copy inherits the original's time limits.
+  const bool has_timeout = options.wait_timeout + options.total_timeout > Millis(0) ||
+                           options.retry_of ||
+                           was_ever(QueueNote::Kind::kTotalTimeout, task.wish->queue);
+  return has_timeout || may_have_failed(task) || task.was_acted(TaskAction::kKill);
 }
 
 bool LifeTasks::may_be_void(const LifeTask& task) const {
@@ -342,8 +361,8 @@ bool LifeTasks::explains(TaskId id, FinalState state) const {
   if (task == nullptr) return false;
   const bool pushed_out = task->was_acted(TaskAction::kCancel) && task->wish != nullptr &&
                           fewest(QueueNote::Kind::kKeepCount, task->wish->queue);
-  const bool forgotten =
-      task->was_acted(TaskAction::kDiscard) || queue_may_cancel(*task) || pushed_out;
+  const bool forgotten = task->was_acted(TaskAction::kDiscard) || queue_may_cancel(*task) ||
+                         may_have_expired(*task) || pushed_out;
   switch (state) {
     case FinalState::kCancelled:
       return forgotten || task->was_acted(TaskAction::kCancel);
