@@ -112,7 +112,9 @@ class SegmentWorld : public NodeWorld {
       if (const std::uint64_t first = std::max(asked.from(), done_below); first < asked.to()) {
         answer.add_first(first);
         answer.add_count(asked.to() - first);
+        answer.set_unfinished_bytes(answer.count(0) * (8 << 10));
       }
+      answer.set_live_bytes(answer.unfinished_bytes());
       for (int i = 0; i < asked.result_size(); ++i) answer.add_result_live(false);
       return answer;
     };
