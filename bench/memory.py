@@ -19,7 +19,7 @@ from tests.harness.rest import post
 
 BATCH, PAYLOAD = 1000, "x" * 100
 QUEUE_TASKS = 1_000_000  # A queue remembers at most this many idempotency keys.
-CALL = {"taskType": "shop.send_mail", "maxAttempts": 3}
+CALL: dict[str, object] = {"taskType": "shop.send_mail", "maxAttempts": 3}
 FINISHED = "finished tasks with a result"
 
 # Each function returns the options of the task with this number.
@@ -63,7 +63,7 @@ def measure(kind: str, tasks: int) -> None:
             if kind == FINISHED and first % QUEUE_TASKS == 0:
                 cluster.baton("queue", "set", queue, "--keep-count", QUEUE_TASKS)
             address = cluster.managers[first // BATCH % 3].http
-            post(address, "/tasks", [{"queue": queue, "payload": PAYLOAD, **KINDS[kind](number)} for number in numbers])
+            post(address, "/tasks", [dict(KINDS[kind](number), queue=queue, payload=PAYLOAD) for number in numbers])
             if kind == FINISHED:
                 finish(address, queue, len(numbers))
         print(f"{kind}; center {in_words(cluster.centers)}, {(largest(cluster.centers) - idle) // tasks} bytes more for each task; "
