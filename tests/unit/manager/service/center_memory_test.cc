@@ -134,7 +134,7 @@ TEST_CASE_METHOD(World, "a child reaches the ledger until the center's maximum i
 
 TEST_CASE_METHOD(World, "a fast producer is stopped between two of the center's regular checks") {
   keep_no_results();
-  constexpr std::uint64_t kBytesPerTask = 100;
+  constexpr std::uint64_t kBytesPerTask = 200;  // For smaller tasks, the room for failures decides.
   used = [this] { return in_ledger() * kBytesPerTask; };
   const sim::SimTime began = scheduler.now();
   while (send(request(1000)).code() == v1::OK) REQUIRE(stored() * kBytesPerTask < 100 * kPercent);
