@@ -2,7 +2,7 @@
 
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
 import type { Job } from "./job.js";
-import { warn } from "./running/context.js";
+import { currentContext, warn } from "./running/context.js";
 import { MemoryBroker, type Testing } from "./running/memory.js";
 import { traceSend } from "./running/tracing.js";
 import { Worker, type WorkOptions } from "./running/worker.js";
@@ -198,7 +198,7 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
     await broker.enqueue(tx, rows, calls);
     return rows.map(({ queue, requestId }) => runInOutbox(broker, queue, requestId));
   }
-  const outcomes = (await broker.send(tasks, calls)).map((outcome) =>
+  const outcomes = (await broker.send(tasks, calls, currentContext() !== undefined)).map((outcome) =>
     outcome instanceof BatonError ? outcome : new Run(broker, outcome.taskId, outcome.duplicate),
   );
   if (outcomes.every((outcome) => outcome instanceof Run)) return outcomes;

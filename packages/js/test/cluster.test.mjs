@@ -79,6 +79,24 @@ describe("with devCluster()", { concurrency: 4, timeout: 180_000 }, () => {
     await assert.rejects(task.send(), { code: "closed" });
   });
 
+  it("a handler's send is marked, and shares no request with one from outside", async (t) => {
+    const relay = await newRelay(t);
+    const app = newApp(t, relay.url);
+    const next = app.declare("next", { queue: "marked.next" });
+    const events = new EventEmitter();
+    const outside = once(events, "sending").then(() => next.send({ from: "outside" }));
+    const first = app.task("first", { queue: "marked" }, async () => {
+      events.emit("sending");
+      await next.send({ from: "handler" });
+    });
+    app.work();
+    await (await first.send()).wait(soon);
+    await outside;
+    const requestFrom = (where) => relay.seen.split("POST ").find((request) => request.includes(where));
+    assert.match(requestFrom("handler"), /Baton-From-Handler: 1/);
+    assert.doesNotMatch(requestFrom("outside"), /Baton-From-Handler/);
+  });
+
   it("the error for a port that is not HTTP names the likely cause", slow, async (t) => {
     const { managers } = await (await fetch(`${cluster.url}/api/v1/managers`)).json();
     const app = new App({ url: managers[0].address, sendTimeout: 2 });

@@ -96,6 +96,11 @@ def from_problem(problem: Problem) -> BatonError:
     return kind(message, code=problem["code"], retryable=problem.get("retryable", False), detail=detail, cause=cause)
 
 
+def is_memory_full(error: object) -> bool:
+    """Tells whether a send was refused because the centers are short of memory."""
+    return isinstance(error, BatonError) and error.cause == "memory_full"
+
+
 def is_transient(error: BatonError) -> bool:
     """Tells whether a request that is safe to repeat should be tried again."""
     return error.retryable or isinstance(error, OutcomeUnknown)

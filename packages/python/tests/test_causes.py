@@ -66,6 +66,20 @@ def test_the_cause_decides_whether_a_gather_is_postponed(app, recorder, echo, se
     assert run.status() == status
 
 
+@pytest.mark.parametrize("others, status", [([], "SCHEDULED"), ([ValueError()], "FAILED")])
+def test_a_refusal_for_want_of_memory_postpones_unless_something_else_has_failed(app, recorder, send_refused, others, status):
+    @app.task(attempts=1)
+    def handler():
+        try:
+            send_refused(LATER | {"cause": "memory_full"})
+        except BatonError as error:
+            raise ExceptionGroup("several", [error, *others]) from None
+
+    run = handler.send()
+    recorder.drain()
+    assert run.status() == status
+
+
 def test_a_replayed_error_has_its_cause(app, recorder, send_refused):
     seen = []
 

@@ -1,6 +1,6 @@
 // Turns what a handler returns or throws into the operation that ends its claim.
 import { inspect, types } from "node:util";
-import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
+import { ChildFailed, GiveUp, isMemoryFull, Postpone, Retry } from "../values/errors.js";
 import { type Ending, hasSteps } from "../values/records.js";
 import { secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
@@ -9,6 +9,8 @@ import { warn } from "./context.js";
 const DAY = 86400;
 const ERROR_LENGTH_MAX = 65536;
 const CAUSES_MAX = 32;
+/** A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones. */
+const MEMORY_FULL_DELAY = 60;
 
 export function endingOfResult(result: unknown): Ending {
   try {
@@ -22,7 +24,7 @@ export function endingOfResult(result: unknown): Ending {
 function decisive(thrown: unknown): unknown {
   if (!(thrown instanceof AggregateError && thrown.errors?.length > 0)) return thrown;
   const errors = thrown.errors.map(decisive);
-  return errors.find(isFinal) ?? errors.find((error) => !(error instanceof Postpone)) ?? errors[0];
+  return errors.find(isFinal) ?? errors.find((error) => !(error instanceof Postpone || isMemoryFull(error))) ?? errors[0];
 }
 
 /** Children stay failed until somebody redrives them. */
@@ -33,6 +35,10 @@ export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (erro
   try {
     const error = decisive(thrown);
     if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
+    if (isMemoryFull(error)) {
+      attempt.log(`[baton: postponed by ${MEMORY_FULL_DELAY} s, because a send was refused: ${(error as Error).message}]`);
+      return { op: "release", delay: MEMORY_FULL_DELAY, memoryFull: true };
+    }
     const delay = error instanceof Retry && error.delay !== undefined ? secondsLeft(error.delay, "the delay") : undefined;
     const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
     attempt.log(trace, "stderr");

@@ -20,7 +20,7 @@ const POLLS_PER_SECOND = 2000;
 
 export interface Broker extends TaskAccess {
   readonly cluster: Cluster;
-  send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]>;
+  send(tasks: NewTask[], calls: readonly Outgoing[], fromHandler: boolean): Promise<Outcome[]>;
   enqueue(tx: Transaction, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void>;
   /** Returns 0 if the queue has no limit. */
   maxTasks(queue: string): Promise<number>;
@@ -40,8 +40,8 @@ export class RestBroker implements Broker {
     this.#sender = new Sender(this.cluster);
   }
 
-  send(tasks: NewTask[]): Promise<Outcome[]> {
-    return this.#sender.send(tasks);
+  send(tasks: NewTask[], _calls: unknown, fromHandler: boolean): Promise<Outcome[]> {
+    return this.#sender.send(tasks, fromHandler);
   }
 
   info(id: string, wait?: number, timeout?: number): Promise<TaskInfo> {

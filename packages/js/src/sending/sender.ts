@@ -17,7 +17,7 @@ const NO_OUTCOME = { code: "internal", detail: "the answer does not mention the 
 type Created = { taskId: string; duplicate?: boolean };
 export type Outcome = Created | BatonError;
 type Producer = { id: string; next: number };
-type Item = { json: string; bytes: number; seq: number; inDoubt: boolean; settle(outcome: Outcome): void };
+type Item = { json: string; bytes: number; seq: number; inDoubt: boolean; fromHandler: boolean; settle(outcome: Outcome): void };
 
 export class Sender {
   readonly #cluster: Cluster;
@@ -30,18 +30,18 @@ export class Sender {
   }
 
   /** Single tasks of one turn of the event loop share a list, unless they could have different things to wait for. */
-  send(tasks: NewTask[]): Promise<Outcome[]> {
+  send(tasks: NewTask[], fromHandler: boolean): Promise<Outcome[]> {
     const [first] = tasks;
     if (!first) return Promise.resolve([]);
     const needsCenter = Boolean(first.requestId ?? first.orderKey ?? first.latest ?? first.after ?? first.parent);
-    const key = tasks.length === 1 ? `${needsCenter} ${first.queue}` : Symbol();
+    const key = tasks.length === 1 ? `${needsCenter} ${fromHandler} ${first.queue}` : Symbol();
     const encoded = tasks.map((task) => JSON.stringify(task));
     if (this.#groups.size === 0) setImmediate(() => this.#flush());
     const group = this.#groups.get(key) ?? [];
     this.#groups.set(key, group);
     const enqueue = (json: string, settle: Item["settle"]) => {
       const bytes = Buffer.byteLength(json);
-      if (bytes <= TASK_BYTES_MAX) group.push({ json, bytes, seq: 0, inDoubt: false, settle });
+      if (bytes <= TASK_BYTES_MAX) group.push({ json, bytes, seq: 0, inDoubt: false, fromHandler, settle });
       else settle(new BatonError("too_large", `the task has ${bytes} bytes, which is more than a request can carry`));
     };
     return Promise.all(encoded.map((json) => new Promise<Outcome>((settle) => enqueue(json, settle))));
@@ -69,7 +69,7 @@ export class Sender {
     if (this.#lists-- === LISTS_MAX) this.#flush();
   }
 
-  /** Settles every item. If the time runs out, it returns the last problem. */
+  /** Settles every item. If it gives up, it returns the last problem. */
   async #sendList(list: Item[], producer: Producer): Promise<Problem | undefined> {
     for (const item of list) item.seq = producer.next++;
     let retries = new Retries(this.#cluster.settings);
@@ -84,7 +84,9 @@ export class Sender {
       open = [...refused.keys()];
       if (open.some((item) => item.inDoubt)) repeat = true;
       else if (advanced) retries = new Retries(this.#cluster.settings); // A bounded queue takes a long list bit by bit.
-      if (await retries.pause(problem)) continue;
+      // A handler does not wait for memory, because only free slots can end the shortage.
+      const mayWait = !(list[0]?.fromHandler && problem.cause === "memory_full");
+      if (mayWait && (await retries.pause(problem))) continue;
       for (const [item, itsProblem] of refused) giveUp(item, itsProblem);
       return problem;
     }
@@ -96,7 +98,7 @@ export class Sender {
     const path = `/tasks?producer=${producer.id}&seq=${first}&resolvedBelow=${first}${repeat ? "&repeat=true" : ""}`;
     const body = `[${items.map(({ seq, json }, index) => (seq - index === first ? json : `{"seq":${seq},${json.slice(1)}`))}]`;
     type Answered = { tasks?: (Created & { error?: Problem })[]; centerAway?: boolean };
-    const answer = await this.#cluster.tryOnce<Answered>({ method: "POST", path, body }, patience);
+    const answer = await this.#cluster.tryOnce<Answered>({ method: "POST", path, body, fromHandler: items[0]?.fromHandler }, patience);
     if (answer.value?.centerAway) await this.#cluster.seekCenter(); // Its tasks cannot run until it reaches a center again.
     const refused = new Map<Item, Problem>();
     items.forEach((item, index) => {

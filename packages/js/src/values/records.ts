@@ -72,7 +72,8 @@ export type Wait = { delay?: number; signal?: string; children?: boolean };
 export type Ending =
   | { op: "complete"; result?: string; resultType?: string }
   | { op: "fail"; reason: string; delay?: number; dead?: boolean; cutOff?: boolean }
-  | ({ op: "release"; started?: boolean; cutOff?: boolean } & Wait & Partial<Save>);
+  // `memoryFull` is only for the keeper, which removes it.
+  | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean } & Wait & Partial<Save>);
 
 export type Update =
   { op: "log"; text: string; stream?: "stderr" } | { op: "progress"; percent: number; text?: string } | ({ op: "checkpoint" } & Save);

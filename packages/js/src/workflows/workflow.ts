@@ -8,7 +8,7 @@ import type { Attempt } from "../running/attempt.js";
 import { warn } from "../running/context.js";
 import type { WaitOptions } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
-import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, Suspended } from "../values/errors.js";
+import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, isMemoryFull, Suspended } from "../values/errors.js";
 import type { Ending, Wait } from "../values/records.js";
 import { checkName, checkOptions, secondsLeft } from "../values/values.js";
 import { type Client, postponed, readRound, rereadFailed, sendRound } from "./children.js";
@@ -149,6 +149,8 @@ export class Workflow {
       // Each step returns in a turn of its own, even in a replay, so that the next steps of two branches never look like one batch.
       return await this.#runStep(step, suffix, action).finally(nextTurn);
     } catch (error) {
+      // A passing shortage must not become the step's saved outcome, even if the handler catches it.
+      if (!step.raised && isMemoryFull(error)) this.#stop({ error });
       if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error);
       throw error;
     } finally {

@@ -14,7 +14,7 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
-from ..endings import GiveUp, Postpone, Suspended, decisive
+from ..endings import GiveUp, Suspended, decisive, postpones
 from ..errors import BatonError
 from ..running.claim import Claim
 from ..running.handler import Handler, arguments_of
@@ -59,7 +59,7 @@ def _call(result: TaskResult) -> object:
         value = normalize_json(value)
         encode(value, "the result", MIB)
     except BaseException as error:
-        if isinstance(decisive(error), (Postpone, Suspended)):
+        if isinstance(decisive(error), Suspended) or postpones(decisive(error)):
             raise
         path = f"{type(error).__module__}.{type(error).__qualname__}"
         result.errors.append(TaskError(exception_class_path=path, traceback=traceback.format_exc()))

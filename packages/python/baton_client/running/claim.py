@@ -61,3 +61,4 @@ class Operation(TypedDict, total=False):
     cutOff: bool
     signal: str
     children: bool
+    memoryFull: bool  # Only for the supervisor, which removes it.

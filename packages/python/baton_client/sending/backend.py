@@ -8,12 +8,13 @@ import math
 import os
 import sys
 from collections.abc import Iterator, Sequence
+from contextvars import ContextVar
 from dataclasses import dataclass
 from time import monotonic
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from ..errors import BatonError, OutcomeUnknown, from_problem, is_transient
+from ..errors import BatonError, OutcomeUnknown, from_problem, is_memory_full, is_transient
 from ..transport.cluster import Cluster, Pool, Tries
 from ..transport.waiting import BLOCKING, Waiter, block
 from ..values import MIB, Object
@@ -25,6 +26,8 @@ _BATCH_TASKS = 1024
 _BATCH_BYTES = 4 * MIB
 _LONG_POLL = 5
 _ALWAYS_REFUSED = ("invalid_argument", "conflict")  # An earlier try of the same task has met these too.
+# A handler's sends may use the centers' reserve of memory. They do not wait for memory, because only free slots can end the shortage.
+in_handler: ContextVar[bool] = ContextVar("baton_in_handler", default=False)
 
 
 @dataclass
@@ -76,13 +79,14 @@ class Backend:
         """Gives each item its outcome. Returns False if it has given up on some."""
         await self.cluster.spread(waiter)
         tries = Tries(self.cluster, waiter)
+        headers = "Baton-From-Handler: 1\r\n" if in_handler.get() else ""
         while True:
             path = f"/tasks?producer={producer}&seq={pending[0].number}&resolvedBelow={pending[0].number}"
             if any(item.maybe_stored for item in pending):
                 path += "&repeat=true"
             body = b"[%b]" % b",".join(b'{"seq":%d,%b' % (item.number, item.body[1:]) for item in pending)
             try:
-                answer = await self.cluster.try_once(waiter, tries.manager, "POST", path, body, tries.timeout())
+                answer = await self.cluster.try_once(waiter, tries.manager, "POST", path, body, tries.timeout(), headers)
                 outcomes = [from_problem(task["error"]) if "error" in task else task for task in answer["tasks"]]
                 if answer.get("centerAway"):  # Its tasks cannot run before it reaches a center again.
                     await self.cluster.seek_center(waiter)
@@ -96,6 +100,8 @@ class Backend:
                     last_error = outcome
             if not pending:
                 return True
+            if in_handler.get() and is_memory_full(pending[0].outcome):
+                return False
             if any(isinstance(outcome, dict) for outcome in outcomes) and not any(item.maybe_stored for item in pending):
                 tries = Tries(self.cluster, waiter)  # A bounded queue takes a list bit by bit, for however long.
             try:

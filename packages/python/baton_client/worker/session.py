@@ -22,6 +22,7 @@ _GATHER_MAX = 0.04
 _BATCH_OPERATIONS = 1000
 _BATCH_CHARACTERS = MIB // 2  # Even with escapes and one more claim's texts, this stays below the 8 MiB of a request.
 _LONG_WAIT, _SHORT_WAIT = 5, 0.02
+_REST = 0.2
 _PATIENCE = 4
 _WARNING_INTERVAL = 10
 
@@ -32,6 +33,7 @@ class Session:
         self._cluster, self._wish = cluster, wish
         self._free_slots, self._on_claim = free_slots, on_claim
         self._due: dict[Attempt, None] = {}  # A set that keeps its order.
+        self._rests_until: dict[str, float] = {}
         self._asked = 0  # The slots for which open requests may bring tasks.
         self._reports = 0
         self._polling: Manager | None = None
@@ -48,6 +50,20 @@ class Session:
         self._more_soon = more_soon
         if not self._gathers():
             self._wake.set()
+
+    def rest(self, queue: str) -> None:
+        """Leaves a queue out for a moment after a handler's send has found no memory, so that the slots go to tasks that can finish."""
+        self._rests_until[queue] = monotonic() + _REST
+
+    def _open_queues(self) -> list[str]:
+        now = monotonic()
+        return [queue for queue in self._wish["queues"] if now >= self._rests_until.get(queue, 0)]
+
+    def _wish_for(self, slots: int, wait: float) -> Object:
+        """If the last open queue has begun to rest since the slots were reserved, the request names all queues."""
+        queues = self._open_queues()
+        wait = wait if queues == self._wish["queues"] else min(wait, _REST)
+        return dict(self._wish, queues=queues or self._wish["queues"], max=slots, wait=wait)
 
     def _gathers(self) -> bool:
         """A request costs as much as several tasks, so a busy worker waits until half of its claims have news, or a handler saves."""
@@ -84,7 +100,7 @@ class Session:
 
     def _reserve(self) -> int:
         """An open long poll shows that the queues are empty, unless its manager has failed since."""
-        if self._polling is self._cluster.current or monotonic() < self._claim_at:
+        if self._polling is self._cluster.current or monotonic() < self._claim_at or not self._open_queues():
             return 0
         slots = max(self._free_slots() - self._asked, 0)
         self._asked += slots
@@ -140,7 +156,7 @@ class Session:
     async def _operate(self, manager: Manager, operations: list[Object], slots: int, timeout: float) -> Object:
         """A list that is too large for a proxy is halved, until the refusal belongs to one operation."""
         wait = 0 if any(operation["op"] == "checkpoint" for operation in operations) else _SHORT_WAIT  # A handler waits for its save.
-        body = {"operations": operations, "claim": dict(self._wish, max=slots, wait=wait) if slots else None}
+        body = {"operations": operations, "claim": self._wish_for(slots, wait) if slots else None}
         try:
             return await self._cluster.try_once(ASYNC, manager, "POST", "/operations", encode(body), timeout)
         except BatonError as error:
@@ -152,7 +168,7 @@ class Session:
         return {"results": answers[0]["results"] + answers[1]["results"]}
 
     async def _poll(self, manager: Manager, slots: int) -> None:
-        body = encode(dict(self._wish, max=slots, wait=_LONG_WAIT))
+        body = encode(self._wish_for(slots, _LONG_WAIT))
         answer: Object = {}
         try:
             answer = await self._cluster.try_once(ASYNC, manager, "POST", "/claims", body, _LONG_WAIT + _PATIENCE)

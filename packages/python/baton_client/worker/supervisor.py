@@ -190,6 +190,8 @@ class Supervisor:
                 self._pool.give_back(process)
                 self._start_waiting()
                 self._finished_at.append(monotonic())
+                if operation.pop("memoryFull", False):
+                    self._session.rest(attempt.claim.queue)
                 self._end(attempt, operation)
             case Started() if attempt:
                 attempt.started = True

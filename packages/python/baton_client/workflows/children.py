@@ -5,7 +5,7 @@ from contextlib import suppress
 from typing import Any
 
 from ..endings import GiveUp, Postpone
-from ..errors import BatonError, from_problem, is_transient
+from ..errors import BatonError, from_problem, is_memory_full, is_transient
 from ..running.context import Context
 from ..sending.backend import ENDED, Backend
 from ..sending.call import Call, Parent
@@ -47,7 +47,7 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
     except BatonError as error:
         if error.code in ("invalid_argument", "too_large"):
             raise GiveUp(f"a child of the gather {gather['name']!r} was refused: {error}") from None
-        if _is_outage(error):
+        if _is_outage(error) and not is_memory_full(error):
             raise postponed(context, gather, f"cannot be sent: {error}") from None
         raise
 

@@ -14,10 +14,11 @@ from datetime import datetime
 from typing import Any, cast, overload
 
 from ..endings import Postpone, decisive
-from ..errors import invalid
+from ..errors import invalid, is_memory_full
 from ..running.claim import Operation
 from ..running.context import Context, running_context
 from ..running.handler import Handler, failure_of
+from ..sending.backend import in_handler
 from ..sending.call import Call, R
 from ..sending.hooks import Hooks
 from ..sending.run import Run
@@ -25,6 +26,8 @@ from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
 from ..values import MIB, Duration, check_name, digest_of, encode, utf8
 from .workflow import EXCLUSIVE, Workflow, step_suffix
 
+# A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones.
+_MEMORY_FULL_DELAY = 60
 _making_workflow = threading.Lock()
 running_job: ContextVar[Job | None] = ContextVar("baton_job", default=None)
 
@@ -165,7 +168,7 @@ class Execution(Context):
     async def run(self, handler: Handler, hooks: Hooks[Job]) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         job = Job(self)
-        outer_job, outer_context = running_job.set(job), running_context.set(self)
+        outer_job, outer_context, outer_mark = running_job.set(job), running_context.set(self), in_handler.set(True)
         waiter = ASYNC if handler.is_async else BLOCKING
         try:
             with hooks.around(job):
@@ -186,6 +189,9 @@ class Execution(Context):
             error = decisive(raised)
             if isinstance(error, Postpone):
                 return {"op": "release", "delay": error.delay}
+            if is_memory_full(error):
+                self.log(f"[baton: postponed by {_MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
+                return {"op": "release", "delay": _MEMORY_FULL_DELAY, "memoryFull": True}
             self.log("".join(traceback.format_exception(raised)))
             if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)) and error is raised:
                 raise
@@ -193,3 +199,4 @@ class Execution(Context):
         finally:
             running_job.reset(outer_job)
             running_context.reset(outer_context)
+            in_handler.reset(outer_mark)

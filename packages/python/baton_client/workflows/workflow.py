@@ -17,7 +17,7 @@ from contextvars import ContextVar
 from typing import Any, NamedTuple, NoReturn
 
 from ..endings import GiveUp, Suspended, decisive
-from ..errors import BatonError, ChildFailed, ClaimLost, invalid
+from ..errors import BatonError, ChildFailed, ClaimLost, invalid, is_memory_full
 from ..running.claim import Operation
 from ..running.context import Context
 from ..sending.call import Call, Parent
@@ -182,6 +182,8 @@ class Workflow:
                 value = await value
             return (await self._end(waiter, dict(step, value=value)))["value"]
         except Exception as error:
+            if is_memory_full(error):  # A passing shortage must not become the step's saved outcome, even if the handler catches it.
+                self._stop(error)
             with self._lock:
                 self._errors.add(step, error)
             raise

@@ -103,6 +103,23 @@ define("linger", async (_, job) => {
   return job.step("gated", () => gated({ value }, job));
 });
 
+define("forward", async ({ how }, job) => {
+  const [call, send] = [tasks.echo.call({ value: how }), () => tasks.echo.send({ value: how })];
+  if (how === "send") await send();
+  else if (how === "list") await app.sendMany([call, call]);
+  else if (how === "spawn") await job.spawn(call);
+  else if (how === "gather") await job.gather("all", [call]);
+  else if (how === "group") await Promise.any([send()]);
+  else {
+    try {
+      await job.step("send", async () => (await send()).id);
+    } catch {
+      return job.step("do without", () => "not sent");
+    }
+  }
+  return "sent";
+});
+
 if (SHOP_PARTS) {
   define("part", ({ value }) => value, { queue: `${queue}.parts` });
   define("fan_out", ({ count }, job) => job.gather("parts", Array.from({ length: count }, (_, value) => tasks.part.call({ value }))));

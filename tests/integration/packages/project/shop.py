@@ -8,7 +8,7 @@ import sys
 import time
 from pathlib import Path
 
-from baton_client import App, ChildFailed, ClaimLost, GiveUp, Postpone, Retry, current_job
+from baton_client import App, BatonError, ChildFailed, ClaimLost, GiveUp, Postpone, Retry, current_job
 
 QUEUE, FOLDER = os.environ["SHOP_QUEUE"], Path(os.environ["SHOP_FOLDER"])
 app = App(send_timeout=float(os.environ.get("SHOP_SEND_TIMEOUT", 60)))
@@ -158,6 +158,30 @@ def insist():
 def linger():
     value = current_job().step("charge", lambda: effect("charge", 1))
     return current_job().step("gated", lambda: gated(value))
+
+
+@app.task(queue=QUEUE)
+async def forward(how):
+    job, call = current_job(), echo.call(how)
+    if how == "send":
+        await echo.send_async(how)
+    elif how == "list":
+        await app.send_many_async([call, call])
+    elif how == "spawn":
+        await job.spawn_async(call)
+    elif how == "gather":
+        await job.gather_async("all", [call])
+    elif how == "group":
+        try:
+            await echo.send_async(how)
+        except BatonError as error:
+            raise ExceptionGroup("sends", [error]) from None
+    else:
+        try:
+            await job.step_async("send", lambda: echo.send(how).id)
+        except BatonError:
+            return await job.step_async("do without", lambda: "not sent")
+    return "sent"
 
 
 if "SHOP_PARTS" in os.environ:

@@ -17,6 +17,8 @@ const TICK = 0.1;
 const CHECK_INTERVAL = 0.5;
 const POLL_WAIT = 4;
 const REPORT_WAIT = 0.02;
+/** A queue is left out for this long after a handler's send has found no memory, so that the slots go to tasks that can finish. */
+const REST = 0.2;
 const PATIENCE = 4;
 /** How long a handler may overrun its time limit before it loses its slot, and reports may overrun the drain. */
 const GRACE = 5;
@@ -61,6 +63,7 @@ class Keeper {
   /** Whether the last request for tasks got all that it asked for. It is undefined until one is answered. */
   #backlog: boolean | undefined;
   #claimAt = 0;
+  readonly #restsUntil = new Map<string, number>();
   readonly #warnAt = { blocked: 0, request: 0 };
   #drainUntil: number | undefined;
   #soon: NodeJS.Immediate | undefined;
@@ -88,6 +91,10 @@ class Keeper {
     if (!held) return;
     if (message.kind === "end") {
       this.#running.delete(held.key);
+      if (message.ending.op === "release" && message.ending.memoryFull) {
+        delete message.ending.memoryFull;
+        this.#restsUntil.set(held.claim.queue, now() + REST);
+      }
       this.#end(held, message.ending);
       if (message.more) this.#later ??= setTimeout(() => this.#advance(), 2);
       else if (this.#running.size === 0) this.#advance();
@@ -157,7 +164,7 @@ class Keeper {
   }
 
   #room(): number {
-    if (!this.#takesTasks || now() < this.#claimAt) return 0;
+    if (!this.#takesTasks || now() < this.#claimAt || this.#openQueues().length === 0) return 0;
     const { concurrency } = this.#data;
     const heldMax = Math.min(2 * concurrency, LIST_MAX);
     return Math.max(0, Math.min(concurrency - this.#running.size, heldMax - this.#held.size) - this.#asked);
@@ -315,8 +322,16 @@ class Keeper {
     return answer;
   }
 
-  #wish(max: number, wait?: number): string {
-    return JSON.stringify({ max, wait: wait || undefined, ...this.#data.claimant });
+  #openQueues(): readonly string[] {
+    const time = now();
+    return this.#data.claimant.queues.filter((queue) => time >= (this.#restsUntil.get(queue) ?? 0));
+  }
+
+  #wish(max: number, wait = 0): string {
+    const { claimant } = this.#data;
+    const queues = max > 0 ? this.#openQueues() : claimant.queues;
+    const waitMax = queues.length < claimant.queues.length ? REST : Infinity;
+    return JSON.stringify({ max, wait: Math.min(wait, waitMax) || undefined, ...claimant, queues });
   }
 
   #exit(problem?: Problem): never {
