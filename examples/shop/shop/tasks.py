@@ -32,8 +32,7 @@ def send_mail(customer: int, subject: str, text: str) -> str:
     return message_id
 
 
-# Handlers start their mails as children, which Baton still accepts when it is short of memory and refuses other tasks.
-# With on_failed="ignore", a mail that is dead does not make its parent dead.
+# Handlers start their mails as children. With on_failed="ignore", a mail that is dead does not make its parent dead.
 @app.task(queue="reminders", attempts=3, delay="3d", on_failed="ignore")
 def remind_of_cart(customer: int) -> bool:
     if not db.has_cart(customer):
