@@ -36,6 +36,8 @@ std::string not_over(const LifeTasks& tasks, const LifeTask& task, const ToldEnd
     // A finished task without a row appears done, however it ended.
     if (look.state == FinalState::kDone && tasks.explains(task.task, FinalState::kDone)) continue;
     if (told.state == FinalState::kDead && task.was_acted_on()) continue;
+    const bool has_expired = look.state == FinalState::kCancelled && tasks.may_have_expired(task);
+    if (told.state == FinalState::kDead && has_expired) continue;
     // A child that died while it was pending becomes void if its parent's claim is not acked.
     const bool is_void = look.state == FinalState::kOther && tasks.explains(task.task, look.state);
     if (told.state == FinalState::kDead && is_void) continue;

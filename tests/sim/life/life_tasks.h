@@ -120,6 +120,8 @@ struct LifeTasks {
   // Returns true if a nack, a child or a dependency may have killed the task. Leases are too long for
   // a run to reach the default expiry limit.
   [[nodiscard]] bool may_have_failed(const LifeTask& task) const;
+  // Returns true if the task may have died, and its queue may then have discarded it.
+  [[nodiscard]] bool may_have_expired(const LifeTask& task) const;
   // Returns true if the book explains this final state (see Explained in checkers.h).
   [[nodiscard]] bool explains(TaskId task, FinalState state) const;
 
@@ -134,8 +136,6 @@ struct LifeTasks {
   // The largest token that is known to have been granted before.
   [[nodiscard]] Token granted_before(Moment moment) const;
   [[nodiscard]] bool queue_may_cancel(const LifeTask& task) const;
-  // Returns true if the task may have died, and its queue may then have discarded it.
-  [[nodiscard]] bool may_have_expired(const LifeTask& task) const;
   // Returns true if the task came with a completion that was never confirmed.
   [[nodiscard]] bool may_be_void(const LifeTask& task) const;
 
