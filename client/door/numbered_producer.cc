@@ -33,6 +33,7 @@ struct NumberedRequest {
     to_wire(numbers.producer, message.mutable_producer());
     message.set_resolved_below(numbers.resolved_below);
     message.set_moved(numbers.repeat);
+    message.set_from_handler(numbers.from_handler);
     message.set_seq(first.seq);
     message.set_queue(first.queue);
     to_wire(first.options, message.add_options());

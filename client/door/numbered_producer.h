@@ -19,6 +19,7 @@ struct ProducerNumbers {
   ProducerId producer;
   std::uint64_t resolved_below = 1;  // The caller will not send a lower number again.
   bool repeat = false;  // An earlier try may have stored the tasks, so the ledger must decide.
+  bool from_handler = false;  // A running task sends them.
 };
 
 struct NumberedTask {

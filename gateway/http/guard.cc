@@ -31,8 +31,9 @@ void allow_origin(Exchange& exchange, std::string_view origin) {
              "Location, Retry-After, Preference-Applied, Baton-Result-Cut");
   if (exchange.request.method != "OPTIONS") return;
   add_header(exchange.headers, "Access-Control-Allow-Methods", "GET, POST, PUT, PATCH, DELETE");
-  add_header(exchange.headers, "Access-Control-Allow-Headers",
-             "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, Prefer");
+  add_header(
+      exchange.headers, "Access-Control-Allow-Headers",
+      "Authorization, Baton-From-Handler, Content-Type, Idempotency-Key, Last-Event-ID, Prefer");
   add_header(exchange.headers, "Access-Control-Max-Age", "600");
 }
 

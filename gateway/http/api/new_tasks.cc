@@ -202,7 +202,10 @@ Status create_batch(Call& call, std::optional<Numbering> numbering) {
 }  // namespace
 
 Status create_tasks(Call& call) {
-  const std::optional<Numbering> numbering = Numbering::read(call.fields, call.reply.cluster.user);
+  std::optional<Numbering> numbering = Numbering::read(call.fields, call.reply.cluster.user);
+  // This is a header, because older managers refuse a parameter that they do not know.
+  if (numbering)
+    numbering->numbers.from_handler = call.request().header("baton-from-handler") == "1";
   if (call.list) return create_batch(call, numbering);
   BATON_ASSIGN_OR_RETURN(NewTask task, read_new_task(call.fields, "default"));
   // `curl -d "$UNSET"` sends an empty body.

@@ -95,6 +95,7 @@ Status read_produce(const v1::Produce& wire, std::vector<std::string_view> paylo
   request.seq = ProducerSeq(wire.seq());
   request.resolved_below = ProducerSeq(wire.resolved_below());
   request.moved = wire.moved();
+  request.from_handler = wire.from_handler();
   request.maybe_at.clear();
   for (const std::uint32_t shard : wire.maybe_at()) request.maybe_at.emplace_back(shard);
   request.timeout = wire.timeout_ms() == 0

@@ -25,6 +25,7 @@ struct ProduceRequest {
   ProducerSeq seq;
   ProducerSeq resolved_below;
   bool moved = false;
+  bool from_handler = false;
   std::vector<ShardId> maybe_at;
   Duration timeout{};
   std::vector<std::string_view> payloads;

@@ -362,12 +362,12 @@ ProduceOutcome ProduceService::judge(const ProduceRequest& request, std::size_t 
   return {1};
 }
 
-// A running task may need its children in order to finish. The other items here are, or may be,
+// A running task may need to send tasks in order to finish. The other items here are, or may be,
 // repetitions of a task that exists, and only the ledger can tell their producer.
 bool ProduceService::may_use_reserve(const ProduceRequest& request, std::size_t item) const {
   if (rules_.is_memory_exhausted()) return false;
   const TaskOptions& options = request.options_of(item);
-  return options.parent || request.moved ||
+  return options.parent || request.from_handler || request.moved ||
          (request.producer && dedup_->waited(request.producer, request.seq_of(item))) ||
          rules_.known_keys().has(request.queue, options.key);
 }

@@ -6,8 +6,8 @@
 // answered together.
 //
 // Nothing is appended before the shard is registered, below the disk floor, or beyond the credit that
-// the ledger has lent for a limited queue. While the centers are short of memory, only children of
-// running tasks and repetitions are. In an overload SurplusPacer delays confirmations.
+// the ledger has lent for a limited queue. While the centers are short of memory, only repetitions and
+// the tasks that running tasks send are. In an overload SurplusPacer delays confirmations.
 #pragma once
 
 #include <cstddef>

@@ -66,6 +66,9 @@ def test_work_goes_on_while_a_backlog_is_refused(cluster):
     claim, = claims(manager, "children")
     assert claim["taskId"] == child["taskId"]
     assert operate(manager, claim, "complete", result="r") == operate(manager, parent, "complete", result="r") == 200
+    numbered = f"/api/v1/tasks?producer={'a' * 32}&seq=1"
+    assert ask(manager.http, numbered, {"queue": "other"})[0] == 429
+    assert ask(manager.http, numbered, {"queue": "other"}, **{"Baton-From-Handler": "1"})[0] == 201
     assert status(cluster)["memory_refusing"]
 
     cluster.baton("consume", "-q", "backlog", "-n", waiting)

@@ -132,6 +132,19 @@ TEST_CASE_METHOD(World, "a child reaches the ledger until the center's maximum i
   CHECK(is_refused(send(request(1, child))));
 }
 
+TEST_CASE_METHOD(World, "a handler's tasks are accepted until the center's maximum is reached") {
+  const auto from_handler = [this] {
+    v1::Produce produce = request(3);
+    produce.set_from_handler(true);
+    return produce;
+  };
+  use(99);
+  CHECK(send(from_handler()).code() == v1::OK);
+  use(100);
+  CHECK(is_refused(send(from_handler())));
+  CHECK(stored() == 3);
+}
+
 TEST_CASE_METHOD(World, "a fast producer is stopped between two of the center's regular checks") {
   keep_no_results();
   constexpr std::uint64_t kBytesPerTask = 200;  // For smaller tasks, the room for failures decides.
