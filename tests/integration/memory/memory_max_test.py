@@ -5,7 +5,7 @@ import pika
 import pytest
 
 from tests.harness.daemon import set_flag
-from tests.harness.rest import ask, await_metrics, claims, metrics, new_claim, operate, post
+from tests.harness.rest import ask, await_metrics, await_ready, claims, metrics, new_claim, operate, post
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.centers.mishaps import back_up, go_back
 from tests.integration.memory.backlog import fill, fill_with_children, send_batch, status
@@ -109,6 +109,7 @@ def test_a_center_has_no_say_until_it_has_caught_up(cluster):
     for center in others:
         set_flag(center, "--snapshot-log-bytes", "64MiB")
         center.restart()
+    await_ready(*others)  # A center listens before it has loaded its snapshot.
     hidden = {file: file.rename(cluster.folder / f"{center.name}-{file.name}")
               for center in others for file in list(center.data.glob("snapshots/*"))}
     away.arguments += ["--memory-max", "64KiB"]
