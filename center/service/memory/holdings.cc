@@ -39,17 +39,19 @@ std::string Holdings::explain(std::uint64_t used) const {
       Kind{unfinished * kBytesPerUnfinished, "add workers, or cancel or purge waiting tasks"},
       Kind{dead * kBytesPerEnded, "redrive or purge dead tasks"},
       Kind{(finished + results_to_come) * kBytesPerEnded, "lower the queues' keep_count"},
-      Kind{keys * kBytesPerKey, "lower the queues' key_count"},
-      // If no kind explains this much, something else takes the memory.
-      Kind{used / 32, "restart the center to free what an earlier backlog has left"}};
-  const Kind* largest = std::ranges::max_element(kinds, {}, &Kind::bytes);
-  // Results that are yet to come are a part of the backlog, and go with it.
-  const bool is_backlog = largest == &kinds[2] && results_to_come > finished;
+      Kind{keys * kBytesPerKey, "lower the queues' key_count"}};
+  const std::uint64_t largest = std::ranges::max(kinds, {}, &Kind::bytes).bytes;
+  std::string advice;
+  for (const Kind& kind : kinds) {
+    if (kind.bytes >= largest / 4) advice += std::string(kind.advice) + ", or ";
+  }
+  // If no kind explains this much, something else takes the memory.
+  if (largest < used / 32)
+    advice = "restart the center to free what an earlier backlog has left, or ";
   return "it holds " + std::to_string(unfinished) + " unfinished tasks, " + std::to_string(dead) +
          " dead tasks, " + std::to_string(finished) + " finished tasks and " +
-         std::to_string(keys) + " idempotency keys; " +
-         (is_backlog ? std::string(kinds[0].advice) + ", " : "") + largest->advice +
-         ", or raise the center's memory limit or --memory-max";
+         std::to_string(keys) + " idempotency keys; " + advice +
+         "raise the center's memory limit or --memory-max";
 }
 
 void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {

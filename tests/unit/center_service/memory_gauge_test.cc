@@ -88,6 +88,8 @@ TEST_CASE("the advice is about what takes most of the memory") {
     return holdings.explain(200'000'000).find(advice) != std::string::npos;
   };
   CHECK(advises({.unfinished = kMany, .dead = 9, .keys = kMany}, "add workers"));
+  CHECK(advises({.unfinished = kMany, .dead = 9, .keys = kMany}, "key_count"));
+  CHECK(!advises({.unfinished = kMany, .dead = 9, .keys = kMany}, "purge dead tasks"));
   CHECK(advises({.unfinished = kMany, .results_to_come = kMany}, "add workers"));
   CHECK(advises({.unfinished = 9, .dead = kMany}, "purge dead tasks"));
   CHECK(advises({.unfinished = 9, .finished = kMany}, "keep_count"));
