@@ -122,10 +122,11 @@ TaskState Auditor::state_of(TaskId task) const {
 // A task with a row is in none of the sets.
 TaskState Auditor::state_in(const Shard& in, Offset offset, const RowMap::Row* row) {
   if (row != nullptr) return row->state;
-  if (in.finished.contains(offset.value())) return TaskState::kDone;
-  if (in.quarantined.contains(offset.value())) return TaskState::kQuarantined;
-  if (in.delayed.contains(offset.value())) return TaskState::kDelayed;
-  if (in.blocked.contains(offset.value())) return TaskState::kBlocked;
+  const auto has = [&](const RunSet& set) { return !set.empty() && set.contains(offset.value()); };
+  if (has(in.finished)) return TaskState::kDone;
+  if (has(in.quarantined)) return TaskState::kQuarantined;
+  if (has(in.delayed)) return TaskState::kDelayed;
+  if (has(in.blocked)) return TaskState::kBlocked;
   return offset < in.known_from ? TaskState::kNone : TaskState::kReady;
 }
 
@@ -270,7 +271,7 @@ void Auditor::check_created(const Transition& transition) {
   }
 }
 
-void Auditor::check_moved(TaskId task, const Transition& transition) {
+[[gnu::always_inline]] inline void Auditor::check_moved(TaskId task, const Transition& transition) {
   Shard& in = shards_[task.shard()];
   if (task.offset() >= in.created_hi) {
     if (!begun_late_ || in.adopted) violated(transition, task, "it was never created");
@@ -301,7 +302,8 @@ void Auditor::check_moved(TaskId task, const Transition& transition) {
 }
 
 // Checks what depends on how the task's earlier claims ended.
-void Auditor::check_past(Shard& in, TaskId task, const Transition& transition) {
+[[gnu::always_inline]] inline void Auditor::check_past(Shard& in, TaskId task,
+                                                       const Transition& transition) {
   using enum TaskState;
   const Cause cause = transition.cause;
   const TaskState to = transition.to;
@@ -374,7 +376,8 @@ void Auditor::check_ack(const Transition& transition, const RowMap::Row* row, Ta
     violated(transition, task, "its own work was completed before");
 }
 
-void Auditor::check_token(const Transition& transition, const RowMap::Row* row) {
+[[gnu::always_inline]] inline void Auditor::check_token(const Transition& transition,
+                                                        const RowMap::Row* row) {
   const bool granted = transition.to == TaskState::kClaimed && transition.from != transition.to;
   if (granted) {
     ++counts_.claims;
@@ -401,7 +404,8 @@ void Auditor::set_state(Shard& in, TaskId task, RowMap::Row* row, const Transiti
   put(in, task, row, {task, by.token, by.to, acked, started});
 }
 
-void Auditor::put(Shard& in, TaskId task, RowMap::Row* row, const RowMap::Row& known) {
+[[gnu::always_inline]] inline void Auditor::put(Shard& in, TaskId task, RowMap::Row* row,
+                                                const RowMap::Row& known) {
   const std::uint64_t offset = task.offset().value();
   if (row == nullptr) {
     for (RunSet* set : {&in.quarantined, &in.delayed, &in.blocked}) {

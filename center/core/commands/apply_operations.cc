@@ -35,13 +35,14 @@ Found find_claim(const Tables& tables, TaskId task, Token token) {
     const bool lost_in_restore = predates(token, tables.counters.generation);
     return {.verdict = lost_in_restore ? Verdict::kSuperseded : unknown, .known = false};
   }
-  const TaskFacts facts = facts_of(tables, task);
-  const bool acked = facts.row != kNoSlot && tables.rows[facts.row].acked;
+  const TaskValue value = shard->tasks.get(task.offset());
+  if (value.kind() != TaskValue::Kind::kRow)
+    return {Verdict::kSuperseded, kNoSlot, value.finished()};
+  const TaskRow& row = tables.rows[value.row_slot()];
   // For its holder an acked parent is finished, whatever happens to its children.
-  if (facts.state == TaskState::kDone || acked) return {Verdict::kSuperseded, kNoSlot, true};
-  if (facts.state != TaskState::kClaimed || tables.rows[facts.row].token != token)
-    return {Verdict::kSuperseded};
-  return {Verdict::kOk, facts.row};
+  if (row.state == TaskState::kDone || row.acked) return {Verdict::kSuperseded, kNoSlot, true};
+  if (row.state != TaskState::kClaimed || row.token != token) return {Verdict::kSuperseded};
+  return {Verdict::kOk, value.row_slot()};
 }
 
 // The backoff grows with each failure, up to the maximum. Jitter derived from the token keeps tasks

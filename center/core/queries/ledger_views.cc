@@ -185,7 +185,7 @@ SessionView Ledger::resync(SessionId id, ConnEpoch conn_epoch, Incarnation manag
   if (last_number >= view.grants) return view;
   session.claims.for_each([&](Token, std::uint32_t row) {
     if (tables.rows[row].number > last_number)
-      view.claims.push_back(grant_of(tables, session, tables.rows[row]));
+      add_grant(tables, session, tables.rows[row], view.claims);
   });
   return view;
 }

@@ -57,7 +57,7 @@ class LeaseTable {
   void set(QueueId queue, std::uint32_t slot, End end) {
     while (slot >= links_.size()) links_.push_back({});
     while (queue.value() >= lists_.size()) lists_.push_back({});
-    erase(queue, slot);
+    if (links_[slot].end.second) erase(queue, slot);
     List& list = lists_.edit(queue.value());
     while (list.last != kNoSlot && end < links_[list.last].end) {
       displaced_.insert({queue, links_[list.last].end}, list.last);

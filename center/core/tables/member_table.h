@@ -155,7 +155,9 @@ class MemberTable {
   // Returns where the shard is, or belongs. Until the first restore, ids have no gaps.
   [[nodiscard]] std::size_t place_of(ShardId id) const {
     const std::size_t usual = id.value() - 1;
-    if (usual < shards_.size() && shards_[usual].id == id) return usual;
+    return usual < shards_.size() && shards_[usual].id == id ? usual : search(id);
+  }
+  [[nodiscard, gnu::cold, gnu::noinline]] std::size_t search(ShardId id) const {
     return static_cast<std::size_t>(std::ranges::lower_bound(shards_, id, {}, &Shard::id) -
                                     shards_.begin());
   }

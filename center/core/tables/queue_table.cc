@@ -68,6 +68,7 @@ bool Level::has_ready_in(ShardId shard) const {
 }
 
 Level& Queue::level(std::uint32_t priority) {
+  if (!levels.empty() && levels.front().priority == priority) return levels.front();
   const auto at = std::find_if(levels.begin(), levels.end(), [priority](const Level& level) {
     return level.priority <= priority;
   });

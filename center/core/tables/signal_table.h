@@ -23,7 +23,6 @@ class SignalTable {
   // Returns the task's signals, ordered by name.
   [[nodiscard]] std::vector<Signal> of(TaskId task) const {
     std::vector<Signal> signals;
-    if (values_.empty()) return signals;
     for (auto at = values_.lower_bound({task, {}}); !at.done() && at->first.first == task; ++at)
       signals.push_back({at->first.second, at->second});
     return signals;
@@ -44,6 +43,7 @@ class SignalTable {
   [[nodiscard]] bool has_room_for(const Signal& signal) const {
     return bytes_ + bytes_of(signal) <= kBytesMax;
   }
+  [[nodiscard]] bool empty() const { return values_.empty(); }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] const PagedMap<Key, std::string>& all() const { return values_; }
 

@@ -32,17 +32,18 @@ template <class Row>
 class SlotTable {
  public:
   // REQUIRES: row.in_use(), and the table has fewer than TaskValue::kRowMax rows.
-  std::uint32_t add(Row row) {
+  template <class Given = Row>
+  std::uint32_t add(Given&& row) {
     BATON_CHECK(row.in_use());
     ++used_;
     if (free_.empty()) {
       BATON_CHECK(rows_.size() < TaskValue::kRowMax);
-      rows_.push_back(std::move(row));
+      rows_.push_back(std::forward<Given>(row));
       return static_cast<std::uint32_t>(rows_.size() - 1);
     }
     const std::uint32_t slot = free_[free_.size() - 1];
     free_.pop_back();
-    rows_.edit(slot) = std::move(row);
+    rows_.edit(slot) = std::forward<Given>(row);
     return slot;
   }
   void remove(std::uint32_t slot) {

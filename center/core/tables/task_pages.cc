@@ -44,34 +44,42 @@ void set_number(TaskPages::Column& column, Offset offset, std::uint64_t number) 
     edit_run(column, offset).fill(offset.value() % TaskPages::kRunTasks, 1, number);
 }
 
+// Returns the offset's page, or null if it was freed.
+template <class Pages>
+auto* find_in(Pages& pages, Offset offset) {
+  const std::uint64_t number = offset.value() / TaskPages::kPageTasks;
+  if (!pages.empty()) [[likely]] {
+    // The newest pages are usually consecutive.
+    const std::uint64_t back = pages.back().number - number;
+    if (back < pages.size() && (&pages.back() - back)->number == number) [[likely]]
+      return &(&pages.back() - back)->page;
+  }
+  const auto at = std::ranges::lower_bound(pages, number, {}, &TaskPages::NumberedPage::number);
+  return at != pages.end() && at->number == number ? &at->page : nullptr;
+}
+
 }  // namespace
 
-inline std::size_t TaskPages::position_of(Offset offset) const {
-  const std::uint64_t number = offset.value() / kPageTasks;
-  if (pages_.empty()) return 0;
-  // The newest pages are usually consecutive.
-  const std::size_t guess = pages_.size() - 1 - (pages_.back().number - number);
-  if (guess < pages_.size() && pages_[guess].number == number) [[likely]]
-    return guess;
-  const auto at = std::ranges::lower_bound(pages_, number, {}, &NumberedPage::number);
+std::size_t TaskPages::position_of(Offset offset) const {
+  const auto at =
+      std::ranges::lower_bound(pages_, offset.value() / kPageTasks, {}, &NumberedPage::number);
   return static_cast<std::size_t>(at - pages_.begin());
 }
 
 inline const TaskPages::Page* TaskPages::find(Offset offset) const {
-  const std::size_t at = position_of(offset);
-  const bool found = at < pages_.size() && pages_[at].number == offset.value() / kPageTasks;
-  return found ? &*pages_[at].page : nullptr;
+  const Cow<Page>* page = find_in(pages_, offset);
+  return page == nullptr ? nullptr : &**page;
 }
 
 inline TaskPages::Page* TaskPages::edit(Offset offset) {
-  const std::size_t at = position_of(offset);
-  const bool found = at < pages_.size() && pages_[at].number == offset.value() / kPageTasks;
-  return found ? &pages_[at].page.edit() : nullptr;
+  Cow<Page>* page = find_in(pages_, offset);
+  return page == nullptr ? nullptr : &page->edit();
 }
 
-[[gnu::noinline]] TaskPages::Single TaskPages::single(Offset offset) const {
+[[gnu::cold, gnu::noinline]] const TaskPages::Single& TaskPages::single(Offset offset) const {
+  static constexpr Single kFinished;
   const Single* found = singles_.find(offset);
-  return found == nullptr ? Single() : *found;
+  return found == nullptr ? kFinished : *found;
 }
 
 TaskValue TaskPages::get(Offset offset) const {

@@ -169,7 +169,7 @@ class TaskPages {
   [[nodiscard]] const Page* find(Offset offset) const;
   Page* edit(Offset offset);
   // Returns the single task. It has only zeros if it is finished.
-  [[nodiscard]] Single single(Offset offset) const;
+  [[nodiscard]] const Single& single(Offset offset) const;
   // Sets a column to `number` for tasks that were just appended.
   void append_numbers(Column Page::* column, Offset first, std::uint64_t count,
                       std::uint32_t number);

@@ -66,13 +66,22 @@ struct Work {
     effects.failures.push_back({effects.transitions.size(), timed_out, std::string(reason)});
   }
 
-  // Call these when a result, a chunk of a log or the task's checkpoint is no longer needed.
+  // Call these when a result, a chunk of a log, a checkpoint or a payload is no longer needed.
   void see_freed(const ResultPlace& place) {
     if (place) effects.freed.push_back({place.shard, 0, place.lsn.value(), place.bytes});
   }
   void see_checkpoint_freed(TaskId task) {
     if (const auto* saved = tables.checkpoints.empty() ? nullptr : tables.checkpoints.find(task))
       see_freed(saved->place);
+  }
+  void see_payloads_freed(TaskId first, std::uint32_t count, std::uint64_t bytes) {
+    const std::uint64_t at = first.offset().value();
+    Freed* last = effects.freed.empty() ? nullptr : &effects.freed.back();
+    if (last == nullptr || last->shard != first.shard() || last->payloads == 0 ||
+        last->at + last->payloads != at)
+      return effects.freed.push_back({first.shard(), count, at, bytes});
+    last->payloads += count;
+    last->bytes += bytes;
   }
 
   // Takes one task from the budget. Returns false if the budget is used up.

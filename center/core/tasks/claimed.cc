@@ -99,7 +99,7 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
     if (row.attempt == 1 && row.last_end != LastEnd::kPostponed)
       work.effects.waited.push_back(age_of(tables, task));
   }
-  work.effects.grants.push_back(grant_of(tables, session, row));
+  add_grant(tables, session, row, work.effects.grants);
 }
 
 void remove_claim(Work& work, std::uint32_t slot) {

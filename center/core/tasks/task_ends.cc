@@ -16,7 +16,7 @@ void forget_life(Tables& tables, TaskId task) {
   if (!tables.suspensions.empty()) tables.suspensions.erase(task);
   if (!tables.families.kept.empty())
     release_children(tables, task, tables.counters.newest_token().next());
-  tables.signals.forget(task);
+  if (!tables.signals.empty()) tables.signals.forget(task);
   tables.keys.release(task);
   if (!tables.progress.empty()) tables.progress.erase(task);
   if (!tables.families.families.empty()) tables.families.families.erase(task);

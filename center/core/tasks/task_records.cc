@@ -66,9 +66,8 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
   forget_log(work, task);
   work.see_checkpoint_freed(task);
   if (row != kNoSlot) work.see_freed(tables.rows[row].result());
-  const std::uint64_t at = task.offset().value();
   if (row != kNoSlot && tables.rows[row].keeps_payload)
-    work.effects.freed.push_back({task.shard(), 1, at, payload_bytes(tables, task)});
+    work.see_payloads_freed(task, 1, payload_bytes(tables, task));
   if (!tables.checkpoints.empty() && has_steps(tables, task)) tables.checkpoints.erase(task);
   if (state == TaskState::kVoid) tables.signals.forget(task);
   forget_reason(tables, task);

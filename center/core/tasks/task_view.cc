@@ -117,8 +117,9 @@ bool needs_payload(const Tables& tables, TaskValue value) {
   return true;
 }
 
-Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row) {
-  Grant grant;
+void add_grant(const Tables& tables, const Session& session, const TaskRow& row,
+               std::vector<Grant>& grants) {
+  Grant& grant = grants.emplace_back();
   grant.session = session.id;
   grant.manager = session.incarnation;
   grant.conn_epoch = session.conn_epoch;
@@ -132,11 +133,11 @@ Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row)
   grant.time_limit = time_limit_of(tables, row);
   if (tables.counters.rules >= Rules::k7) {
     grant.failures = row.failures;
-    grant.signals = tables.signals.of(row.task);
+    if (!tables.signals.empty()) grant.signals = tables.signals.of(row.task);
     if (session.bearer)
       grant.created = tables.members.shard(row.task.shard()).tasks.created(row.task.offset());
   }
-  if (tables.checkpoints.empty() && tables.progress.empty()) return grant;
+  if (tables.checkpoints.empty() && tables.progress.empty()) return;
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {
     grant.checkpoint = saved->place;
     grant.checkpoint_token = saved->token;
@@ -146,7 +147,6 @@ Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row)
     grant.percent = progress->percent;
     grant.progress = progress->text;
   }
-  return grant;
 }
 
 TaskView task_view(const Tables& tables, TaskId task) {

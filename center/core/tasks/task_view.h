@@ -16,8 +16,9 @@ TaskState seen_state(const Tables& tables, TaskId task, const TaskFacts& facts);
 // Returns why the task is in its visible state, or an empty string.
 std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen);
 
-// Describes a claim for the session's manager. REQUIRES: the session holds the row.
-Grant grant_of(const Tables& tables, const Session& session, const TaskRow& row);
+// Appends what the manager of the session must know of a claim. REQUIRES: the session holds the row.
+void add_grant(const Tables& tables, const Session& session, const TaskRow& row,
+               std::vector<Grant>& grants);
 
 // Returns false for a finished task whose row is kept without its payload.
 bool needs_payload(const Tables& tables, TaskValue value);

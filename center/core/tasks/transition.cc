@@ -25,8 +25,9 @@ bool is_unfinished(TaskState state) {
 }
 
 // Adds `change` to the number of tasks in `state`.
-void count_state(Tables& tables, Queue& queue, Shard& shard, const TaskFacts& facts,
-                 TaskState state, std::int64_t change) {
+[[gnu::always_inline]] inline void count_state(Tables& tables, Queue& queue, Shard& shard,
+                                               const TaskFacts& facts, TaskState state,
+                                               std::int64_t change) {
   const auto add = [change](std::uint64_t& counter) {
     counter += static_cast<std::uint64_t>(change);
   };
@@ -103,7 +104,7 @@ void update_counters(Work& work, const Transition& step, const TaskFacts& facts)
   if (step.to == TaskState::kReady) queue.ready_bytes += bytes;
   if (work.since(Rules::k5)) count_outcome(tables, step);
   if (is_unfinished(step.to) || step.to == TaskState::kDead) return;
-  work.effects.freed.push_back({shard.id, step.count, step.first.offset().value(), bytes});
+  work.see_payloads_freed(step.first, step.count, bytes);
   work.see_checkpoint_freed(step.first);
 }
 
