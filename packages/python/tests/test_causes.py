@@ -68,7 +68,7 @@ def test_the_cause_decides_whether_a_gather_is_postponed(app, recorder, echo, se
 
 @pytest.mark.parametrize("others, status", [([], "SCHEDULED"), ([ValueError()], "FAILED")])
 def test_a_refusal_for_want_of_memory_postpones_unless_something_else_has_failed(app, recorder, send_refused, others, status):
-    @app.task(attempts=1)
+    @app.task(attempts=2)
     def handler():
         try:
             send_refused(LATER | {"cause": "memory_full"})

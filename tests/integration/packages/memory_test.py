@@ -30,7 +30,7 @@ def set_memory_max(cluster: Cluster, size: str, status_of_a_send: int) -> None:
 
 
 def test_a_handler_whose_send_finds_no_memory_is_postponed_at_once(shop: Shop):
-    parents = [shop.sender.send("forward", {"how": how}, attempts=1) for how in WAYS]
+    parents = [shop.sender.send("forward", {"how": how}, attempts=2) for how in WAYS]
     behind = shop.sender.send("echo", {"value": 1})
     shop.await_queue(ready=len(WAYS) + 1)
     set_memory_max(shop.cluster, "64KiB", 429)
