@@ -1,8 +1,8 @@
 // An app: the tasks that a program knows, and its way to a cluster.
 
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
-import type { Job } from "./job.js";
-import { currentContext, warn } from "./running/context.js";
+import { Job } from "./job.js";
+import { warn } from "./running/context.js";
 import { MemoryBroker, type Testing } from "./running/memory.js";
 import { traceSend } from "./running/tracing.js";
 import { Worker, type WorkOptions } from "./running/worker.js";
@@ -24,7 +24,7 @@ import { forOutbox, transactionOf } from "./sending/transaction.js";
 import { Topic } from "./topic.js";
 import { CLOSED } from "./transport/cluster.js";
 import { type AppOptions, settingsOf } from "./transport/settings.js";
-import { BatonError, invalid } from "./values/errors.js";
+import { BatonError, invalid, OutcomeUnknown } from "./values/errors.js";
 import { errorOf } from "./values/problems.js";
 import type { NewTask } from "./values/records.js";
 import { checkOptions } from "./values/values.js";
@@ -192,15 +192,20 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
     if (schema) await validate(schema, JSON.parse(task.payload), (reason) => invalid(`cannot send ${name}: ${reason}`));
     if (Object.keys(headers).length > 0) task.headers = headers;
   }
+  const { sends, step } = Job.currentSends();
+  const counted = tasks.every((task) => task.withCompletion) ? 0 : 1; // A postponement discards such children.
+  sends?.count(step, counted);
   const tx = transactionOf(calls);
   if (tx !== undefined) {
     const rows = tasks.map(forOutbox);
     await broker.enqueue(tx, rows, calls);
     return rows.map(({ queue, requestId }) => runInOutbox(broker, queue, requestId));
   }
-  const outcomes = (await broker.send(tasks, calls, currentContext() !== undefined)).map((outcome) =>
+  const mayPostpone = sends && ((maybeStored: boolean) => sends.mayPostpone(maybeStored ? 0 : counted));
+  const outcomes = (await broker.send(tasks, calls, mayPostpone)).map((outcome) =>
     outcome instanceof BatonError ? outcome : new Run(broker, outcome.taskId, outcome.duplicate),
   );
   if (outcomes.every((outcome) => outcome instanceof Run)) return outcomes;
+  if (!outcomes.some((outcome) => outcome instanceof Run || outcome instanceof OutcomeUnknown)) sends?.count(step, -counted);
   throw many ? new SendManyError(outcomes) : outcomes.find((outcome) => outcome instanceof BatonError);
 }

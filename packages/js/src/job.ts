@@ -2,6 +2,7 @@
 import { format } from "node:util";
 import type { Attempt } from "./running/attempt.js";
 import { currentContext } from "./running/context.js";
+import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
 import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
 import { type Duration, invalid } from "./values/errors.js";
@@ -42,6 +43,12 @@ export class Job {
     this.#attempt = attempt;
     this.#client = client;
     this.#state = state;
+  }
+
+  /** @internal The sends of the attempt that the running code belongs to, and the step that it is in. */
+  static currentSends(): { sends?: HandlerSends; step?: string | undefined } {
+    const job = currentJob();
+    return job ? { sends: job.#attempt.sends, step: job.#state.workflow?.stepName } : {};
   }
 
   /** The time for which a schedule has made this run, or null. It is read from the run's name, NAME@TIME. */

@@ -33,16 +33,13 @@ class Suspended(BaseException):
     """Leaves a handler whose workflow waits, or cannot go on. The attempt's outcome is already decided, so catching it changes nothing."""
 
 
-def postpones(error: BaseException) -> bool:
-    return isinstance(error, Postpone) or is_memory_full(error)
-
-
 def decisive(error: BaseException) -> BaseException:
     """Returns the member of an exception group that decides how the attempt ends. Any other error is returned as it is."""
     if not isinstance(error, BaseExceptionGroup):
         return error
     return max(map(decisive, error.exceptions),
-               key=lambda each: (isinstance(each, (GiveUp, ChildFailed)), isinstance(each, Exception), not postpones(each)))
+               key=lambda each: (isinstance(each, (GiveUp, ChildFailed)), isinstance(each, Exception), not isinstance(each, Postpone),
+                                 not is_memory_full(each)))
 
 
 def summary_of(error: BaseException) -> str:

@@ -20,8 +20,8 @@ from .errors import from_problem
 from .internals import Internals
 from .running.claim import Claim, Operation
 from .running.context import running_context
-from .sending.backend import in_handler
 from .running.handler import Handler
+from .sending.handler_sends import handler_sends
 from .transport.waiting import block
 from .worker import UNSTARTED
 from .worker.messages import Assign, Begin, Blocked, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, from_line, to_line
@@ -180,7 +180,7 @@ def main() -> None:
     _die_with_supervisor(lifeline)
     _leave_signals_to_supervisor()
     # What a handler forks must not write to the supervisor.
-    os.register_at_fork(after_in_child=lambda: (running_job.set(None), running_context.set(None), in_handler.set(False)))
+    os.register_at_fork(after_in_child=lambda: (running_job.set(None), running_context.set(None), handler_sends.set(None)))
     capture_streams()
     signal.alarm(_IMPORT_TIMEOUT)
     app = import_app(sys.argv[1])

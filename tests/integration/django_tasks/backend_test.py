@@ -18,7 +18,9 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
+from tests.harness.daemon import set_flag
 from tests.harness.paths import ROOT
+from tests.harness.rest import ask
 from tests.harness.waiting import await_condition
 from tests.harness.watched import Watched
 from tests.integration.packages.user_project import copy_sources, pip_install
@@ -36,7 +38,7 @@ from django.test import Client, override_settings
 from django.utils import timezone
 
 TEXT = "O'Neil %s \\ \"ü\" 🎉\r\n"
-pytestmark = [pytest.mark.slow, pytest.mark.cluster(managers=1, http=True, shared=True)]
+pytestmark = [pytest.mark.slow, pytest.mark.cluster(managers=1, http=True, shared=True, center_arguments=["--memory-max", "4GiB"])]
 
 
 @pytest.fixture(scope="module")
@@ -360,3 +362,24 @@ def test_only_the_outbox_takes_a_task_while_the_cluster_is_down(cluster, postgre
         cluster.managers[0].start()
     with relay(cluster, postgres):
         assert value_of(result) == [[1], {}]
+
+
+def test_a_task_whose_enqueue_finds_no_memory_is_postponed_only_if_it_may_be_retried(cluster, tasks):
+    def set_memory_max(size, status_of_a_send):
+        set_flag(cluster.center, "--memory-max", size)
+        cluster.center.restart()
+        await_condition(lambda: ask(cluster.managers[0].http, "/api/v1/tasks", {"queue": "probe"})[0] == status_of_a_send, 120, size)
+
+    once = kept(cluster, "short", tasks.forward).enqueue()
+    retried = tasks.forward.using(backend="impatient", queue_name="short").enqueue()
+    set_memory_max("64KiB", 429)
+    with worker(cluster, "short", "--backend", "impatient", "--queue", "short", "--concurrency", "2"):
+        try:
+            await_condition(lambda: "postponed by 60 s" in cluster.baton("task", "logs", retried.id), 120, "it is postponed")
+            assert reaches("FAILED", once).errors[0].exception_class_path.startswith("baton_client.")
+            assert "Backend finished FAILED" in heard(once)[1]
+            assert not any("finished" in what for what in heard(retried))
+        finally:
+            set_memory_max("4GiB", 201)
+        cluster.baton("task", "run-now", retried.id)
+        assert reaches("SUCCESSFUL", retried).errors == []

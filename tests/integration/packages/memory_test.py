@@ -1,4 +1,4 @@
-"""While the center has no memory for new tasks, handlers that send are postponed, and other tasks go on."""
+"""While the center has no memory for new tasks, handlers that send are postponed if that is safe, and other tasks go on."""
 import json
 import re
 
@@ -54,3 +54,18 @@ def test_a_handler_whose_send_finds_no_memory_is_postponed_at_once(shop: Shop):
         shop.cluster.baton("task", "run-now", parent)
     assert [shop.sender.result(parent) for parent in parents] == ["sent"] * len(WAYS)
     shop.check_tasks(2 * len(WAYS) + 2)
+
+
+def test_a_handler_that_must_not_be_repeated_waits_for_memory_and_then_fails(shop: Shop):
+    shop.worker(concurrency=4, BATON_URL=(proxy := shop.proxy()).url, SHOP_SEND_TIMEOUT=2)
+    once = [shop.sender.send("send_around_gate", {"before": 0}, **{limit: 1}) for limit in ("attempts", "max_total_attempts")]
+    partly_sent = shop.sender.send("send_around_gate", {"before": 1}, attempts=2, backoff=3600)
+    shop.await_notes(4)  # The accepted task has started too.
+    set_memory_max(shop.cluster, "64KiB", 429)
+    shop.open_gate()
+
+    for task, status in zip([*once, partly_sent], ["FAILED", "FAILED", "SCHEDULED"]):
+        shop.await_task(task, status=status, failures=1)
+        assert "postponed" not in shop.log_of(task)
+    assert len(shop.notes()) == 4
+    assert len(proxy.seen(SEND)) == len(proxy.seen(MARK)) > 4

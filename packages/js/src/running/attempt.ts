@@ -3,6 +3,7 @@ import { type BatonError, ClaimLost } from "../values/errors.js";
 import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
+import { HandlerSends } from "./handler-sends.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
 
@@ -25,6 +26,7 @@ export interface Runner {
 
 export class Attempt {
   readonly claim: Claim;
+  readonly sends: HandlerSends;
   readonly #host: Host;
   readonly #saves: ((error?: BatonError) => void)[] = [];
   #abort: AbortController | undefined;
@@ -34,6 +36,7 @@ export class Attempt {
 
   constructor(claim: Claim, host: Host) {
     this.claim = claim;
+    this.sends = new HandlerSends(claim);
     this.#host = host;
   }
 

@@ -1,6 +1,6 @@
 // Turns what a handler returns or throws into the operation that ends its claim.
 import { inspect, types } from "node:util";
-import { ChildFailed, GiveUp, isMemoryFull, Postpone, Retry } from "../values/errors.js";
+import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
 import { type Ending, hasSteps } from "../values/records.js";
 import { secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
@@ -21,10 +21,11 @@ export function endingOfResult(result: unknown): Ending {
 }
 
 /** Returns the member of an AggregateError that decides how the attempt ends. Any other error is returned as it is. */
-function decisive(thrown: unknown): unknown {
+function decisive(thrown: unknown, attempt: Attempt): unknown {
   if (!(thrown instanceof AggregateError && thrown.errors?.length > 0)) return thrown;
-  const errors = thrown.errors.map(decisive);
-  return errors.find(isFinal) ?? errors.find((error) => !(error instanceof Postpone || isMemoryFull(error))) ?? errors[0];
+  const errors = thrown.errors.map((error) => decisive(error, attempt));
+  const fails = (error: unknown) => !(error instanceof Postpone || attempt.sends.postponesForMemory(error));
+  return errors.find(isFinal) ?? errors.find(fails) ?? errors[0];
 }
 
 /** Children stay failed until somebody redrives them. */
@@ -33,9 +34,9 @@ const isFinal = (error: unknown): error is Error => error instanceof GiveUp || e
 /** `prefixOf` returns the start of the reason, which names the step that an error came from. */
 export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (error: unknown) => string): Ending {
   try {
-    const error = decisive(thrown);
+    const error = decisive(thrown, attempt);
     if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
-    if (isMemoryFull(error)) {
+    if (attempt.sends.postponesForMemory(error)) {
       attempt.log(`[baton: postponed by ${MEMORY_FULL_DELAY} s, because a send was refused: ${(error as Error).message}]`);
       return { op: "release", delay: MEMORY_FULL_DELAY, memoryFull: true };
     }

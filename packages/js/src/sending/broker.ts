@@ -8,7 +8,7 @@ import { errorOf } from "../values/problems.js";
 import { hasEnded, type NewEvent, type NewTask, type TaskInfo } from "../values/records.js";
 import { now, segment, toJson } from "../values/values.js";
 import type { TaskAccess } from "./run.js";
-import { type Outcome, Sender } from "./sender.js";
+import { type MayPostpone, type Outcome, Sender } from "./sender.js";
 import type { Outgoing, Transaction } from "./task.js";
 import { enqueue } from "./transaction.js";
 
@@ -20,7 +20,7 @@ const POLLS_PER_SECOND = 2000;
 
 export interface Broker extends TaskAccess {
   readonly cluster: Cluster;
-  send(tasks: NewTask[], calls: readonly Outgoing[], fromHandler: boolean): Promise<Outcome[]>;
+  send(tasks: NewTask[], calls: readonly Outgoing[], mayPostpone?: MayPostpone): Promise<Outcome[]>;
   enqueue(tx: Transaction, tasks: NewTask[], calls: readonly Outgoing[]): Promise<void>;
   /** Returns 0 if the queue has no limit. */
   maxTasks(queue: string): Promise<number>;
@@ -40,8 +40,8 @@ export class RestBroker implements Broker {
     this.#sender = new Sender(this.cluster);
   }
 
-  send(tasks: NewTask[], _calls: unknown, fromHandler: boolean): Promise<Outcome[]> {
-    return this.#sender.send(tasks, fromHandler);
+  send(tasks: NewTask[], _calls: unknown, mayPostpone?: MayPostpone): Promise<Outcome[]> {
+    return this.#sender.send(tasks, mayPostpone);
   }
 
   info(id: string, wait?: number, timeout?: number): Promise<TaskInfo> {

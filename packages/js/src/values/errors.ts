@@ -113,7 +113,4 @@ export class Suspended extends Error {
   }
 }
 
-/** Tells whether a send was refused because the centers are short of memory. */
-export const isMemoryFull = (error: unknown) => error instanceof BatonError && error.causeCode === "memory_full";
-
 export const invalid = (message: string) => new BatonError("invalid_argument", message);

@@ -49,6 +49,7 @@ export interface Claim {
   lease: number;
   createdAt: string;
   timeLimit?: number;
+  maxAttempts?: number;
   maxTotalAttempts?: number;
   delay?: number;
   runAt?: string;

@@ -2,7 +2,7 @@
 import type { Attempt } from "../running/attempt.js";
 import type { Run } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
-import { BatonError, GiveUp, isMemoryFull, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { BatonError, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
 import { errorOf } from "../values/problems.js";
 import { hasEnded, type TaskInfo } from "../values/records.js";
 import { digestOf, fromStored, STORED_BYTES_MAX } from "../values/values.js";
@@ -54,7 +54,7 @@ export async function sendRound(client: Client, parent: Attempt, gather: Gather,
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {
-    if (isMemoryFull(error)) throw error;
+    if (parent.sends.postponesForMemory(error)) throw error;
     if (error instanceof BatonError && isOutage(error)) throw postponed(parent, gather, `cannot be sent: ${error.message}`);
     const final = error instanceof BatonError && ["invalid_argument", "too_large"].includes(error.code);
     throw final ? new GiveUp(`a child of the gather '${gather.name}' was refused: ${error.message}`) : error;

@@ -8,7 +8,7 @@ import type { Attempt } from "../running/attempt.js";
 import { warn } from "../running/context.js";
 import type { WaitOptions } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
-import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, isMemoryFull, Suspended } from "../values/errors.js";
+import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, Suspended } from "../values/errors.js";
 import type { Ending, Wait } from "../values/records.js";
 import { checkName, checkOptions, secondsLeft } from "../values/values.js";
 import { type Client, postponed, readRound, rereadFailed, sendRound } from "./children.js";
@@ -27,7 +27,7 @@ type Verdict = { error: unknown } | { step: Step; wait: Wait };
 /** Steps that are called without an `await` between them. It is `alone` if no step was running at its start. */
 type Batch = { alone: boolean };
 
-const inStep = new AsyncLocalStorage<{ workflow: Workflow; suffix: string }>();
+const inStep = new AsyncLocalStorage<{ workflow: Workflow; name: string; suffix: string }>();
 
 export class Workflow {
   readonly #attempt: Attempt;
@@ -65,6 +65,12 @@ export class Workflow {
   get stepSuffix(): string | undefined {
     const current = inStep.getStore();
     return current?.workflow === this ? current.suffix : undefined;
+  }
+
+  /** Within a step's function, this is the step's name with its suffix. */
+  get stepName(): string | undefined {
+    const current = inStep.getStore();
+    return current?.workflow === this ? current.name : undefined;
   }
 
   /** Saves the outcome of the open wait. It comes before the handler, because any save lets the cluster forget the children. */
@@ -150,7 +156,7 @@ export class Workflow {
       return await this.#runStep(step, suffix, action).finally(nextTurn);
     } catch (error) {
       // A passing shortage must not become the step's saved outcome, even if the handler catches it.
-      if (!step.raised && isMemoryFull(error)) this.#stop({ error });
+      if (!step.raised && this.#attempt.sends.postponesForMemory(error)) this.#stop({ error });
       if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error);
       throw error;
     } finally {
@@ -161,8 +167,10 @@ export class Workflow {
   async #runStep(step: Step, suffix: string, action: () => unknown): Promise<unknown> {
     if (step.raised) throw this.#errors.replay(step.name, step.raised);
     if (step.end !== undefined) return step.value;
-    step.value = (await inStep.run({ workflow: this, suffix }, action)) ?? null;
-    return (await this.#end(step)).value;
+    step.value = (await inStep.run({ workflow: this, name: step.name, suffix }, action)) ?? null;
+    const saved = await this.#end(step);
+    this.#attempt.sends.forget(step.name);
+    return saved.value;
   }
 
   #checkNumbering(name: string): void {

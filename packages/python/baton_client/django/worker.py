@@ -14,10 +14,11 @@ from django.tasks.signals import task_finished, task_started
 from django.utils import timezone
 from django.utils.json import normalize_json
 
-from ..endings import GiveUp, Suspended, decisive, postpones
+from ..endings import GiveUp, Postpone, Suspended, decisive
 from ..errors import BatonError
 from ..running.claim import Claim
 from ..running.handler import Handler, arguments_of
+from ..sending.handler_sends import postpones_for_memory
 from ..sending.task import to_fields
 from ..values import MIB, encode
 from ..workflows.job import current_job
@@ -59,7 +60,7 @@ def _call(result: TaskResult) -> object:
         value = normalize_json(value)
         encode(value, "the result", MIB)
     except BaseException as error:
-        if isinstance(decisive(error), Suspended) or postpones(decisive(error)):
+        if isinstance(decisive(error), (Postpone, Suspended)) or postpones_for_memory(decisive(error)):
             raise
         path = f"{type(error).__module__}.{type(error).__qualname__}"
         result.errors.append(TaskError(exception_class_path=path, traceback=traceback.format_exc()))

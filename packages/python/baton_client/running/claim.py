@@ -30,6 +30,7 @@ class Claim(NamedTuple):
     attempt: int = 1
     failures: int = 0
     expiries: int = 0
+    max_attempts: int | None = None
     max_total_attempts: int | None = None
 
     def has_steps(self) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import json
+import math
 import re
 from collections.abc import Callable, Container
 from contextlib import suppress
@@ -56,6 +57,11 @@ class Handler(NamedTuple):
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise invalid(_NO_GENERATORS)
         return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result)
+
+    def may_repeat(self, claim: Claim) -> bool:
+        """Tells whether the task's own limits allow another attempt. A claim does not have those of its queue."""
+        max_attempts = claim.max_attempts or (self.defaults or {}).get("maxAttempts") or math.inf
+        return claim.failures + 1 < max_attempts and claim.attempt < (claim.max_total_attempts or math.inf)
 
     def completion(self, value: object) -> Operation:
         if isinstance(value, (GeneratorType, AsyncGeneratorType)):  # A decorator has hidden it.

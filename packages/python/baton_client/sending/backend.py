@@ -7,8 +7,7 @@ was lost can be repeated without making a second task.
 import math
 import os
 import sys
-from collections.abc import Iterator, Sequence
-from contextvars import ContextVar
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from time import monotonic
 from typing import Any
@@ -19,6 +18,7 @@ from ..transport.cluster import Cluster, Pool, Tries
 from ..transport.waiting import BLOCKING, Waiter, block
 from ..values import MIB, Object
 from .call import Call
+from .handler_sends import count_sends, handler_sends
 from .outbox import enqueue
 
 ENDED = ("SUCCESS", "FAILED", "CANCELLED")
@@ -26,8 +26,6 @@ _BATCH_TASKS = 1024
 _BATCH_BYTES = 4 * MIB
 _LONG_POLL = 5
 _ALWAYS_REFUSED = ("invalid_argument", "conflict")  # An earlier try of the same task has met these too.
-# A handler's sends may use the centers' reserve of memory. They do not wait for memory, because only free slots can end the shortage.
-in_handler: ContextVar[bool] = ContextVar("baton_in_handler", default=False)
 
 
 @dataclass
@@ -43,6 +41,9 @@ class _Item:
         if self.maybe_stored and isinstance(outcome, BatonError) and outcome.code not in _ALWAYS_REFUSED:
             outcome = OutcomeUnknown(f"the task may or may not exist: {outcome}", cause=outcome.cause)
         self.outcome = outcome
+
+    def is_refused(self) -> bool:
+        return isinstance(self.outcome, BatonError) and not self.maybe_stored
 
 
 def _batches(items: list[_Item]) -> Iterator[list[_Item]]:
@@ -64,22 +65,31 @@ class Backend:
         """Returns a confirmation or an error for each call."""
         unsent = BatonError("the task was not sent, because sending failed earlier in its list", code="unavailable", retryable=True)
         items = [_Item(call.encode(), unsent) for call in calls]
+        counted = int(not all(call.options.get("with_completion") for call in calls))  # A postponement discards such children.
+        sends = handler_sends.get()
+
+        def may_postpone() -> bool:
+            return sends is not None and sends.may_postpone(refused=counted if all(map(_Item.is_refused, items)) else 0)
+
+        count_sends(counted)
         async with waiter.turn(self.cluster.timeout):
             for batch in _batches(items):
                 producer, first = self._producers.take() or (os.urandom(16).hex(), 1)
                 for number, item in enumerate(batch, first):
                     item.number = number
-                if not await self._send_batch(waiter, producer, batch):
+                if not await self._send_batch(waiter, producer, batch, may_postpone):
                     break
                 if not any(item.maybe_stored for item in batch):  # The cluster remembers only so many repeats of one producer.
                     self._producers.put((producer, first + len(batch)))
+        if all(map(_Item.is_refused, items)):
+            count_sends(-counted)
         return [item.outcome for item in items]
 
-    async def _send_batch(self, waiter: Waiter, producer: str, pending: list[_Item]) -> bool:
+    async def _send_batch(self, waiter: Waiter, producer: str, pending: list[_Item], may_postpone: Callable[[], bool]) -> bool:
         """Gives each item its outcome. Returns False if it has given up on some."""
         await self.cluster.spread(waiter)
         tries = Tries(self.cluster, waiter)
-        headers = "Baton-From-Handler: 1\r\n" if in_handler.get() else ""
+        headers = "Baton-From-Handler: 1\r\n" if handler_sends.get() else ""  # They may use the centers' reserve of memory.
         while True:
             path = f"/tasks?producer={producer}&seq={pending[0].number}&resolvedBelow={pending[0].number}"
             if any(item.maybe_stored for item in pending):
@@ -100,7 +110,7 @@ class Backend:
                     last_error = outcome
             if not pending:
                 return True
-            if in_handler.get() and is_memory_full(pending[0].outcome):
+            if is_memory_full(pending[0].outcome) and may_postpone():
                 return False
             if any(isinstance(outcome, dict) for outcome in outcomes) and not any(item.maybe_stored for item in pending):
                 tries = Tries(self.cluster, waiter)  # A bounded queue takes a list bit by bit, for however long.
@@ -112,6 +122,7 @@ class Backend:
                 return False
 
     async def enqueue(self, waiter: Waiter, tx: object, calls: Sequence[Call[Any]]) -> None:
+        count_sends(1)  # The transaction may commit.
         await enqueue(waiter, tx, calls)
 
     async def info(self, waiter: Waiter, task_id: str, wait_until: float | None = None) -> Object:

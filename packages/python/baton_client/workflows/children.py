@@ -5,10 +5,11 @@ from contextlib import suppress
 from typing import Any
 
 from ..endings import GiveUp, Postpone
-from ..errors import BatonError, from_problem, is_memory_full, is_transient
+from ..errors import BatonError, from_problem, is_transient
 from ..running.context import Context
 from ..sending.backend import ENDED, Backend
 from ..sending.call import Call, Parent
+from ..sending.handler_sends import postpones_for_memory
 from ..sending.run import result_of
 from ..transport.waiting import Waiter
 from ..values import MIB, Object, digest_of, encode
@@ -47,7 +48,7 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
     except BatonError as error:
         if error.code in ("invalid_argument", "too_large"):
             raise GiveUp(f"a child of the gather {gather['name']!r} was refused: {error}") from None
-        if _is_outage(error) and not is_memory_full(error):
+        if _is_outage(error) and not postpones_for_memory(error):
             raise postponed(context, gather, f"cannot be sent: {error}") from None
         raise
 

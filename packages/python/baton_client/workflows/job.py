@@ -14,12 +14,12 @@ from datetime import datetime
 from typing import Any, cast, overload
 
 from ..endings import Postpone, decisive
-from ..errors import invalid, is_memory_full
+from ..errors import invalid
 from ..running.claim import Operation
 from ..running.context import Context, running_context
 from ..running.handler import Handler, failure_of
-from ..sending.backend import in_handler
 from ..sending.call import Call, R
+from ..sending.handler_sends import HandlerSends, handler_sends, postpones_for_memory
 from ..sending.hooks import Hooks
 from ..sending.run import Run
 from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
@@ -168,7 +168,8 @@ class Execution(Context):
     async def run(self, handler: Handler, hooks: Hooks[Job]) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         job = Job(self)
-        outer_job, outer_context, outer_mark = running_job.set(job), running_context.set(self), in_handler.set(True)
+        outer_job, outer_context = running_job.set(job), running_context.set(self)
+        outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
         waiter = ASYNC if handler.is_async else BLOCKING
         try:
             with hooks.around(job):
@@ -189,7 +190,7 @@ class Execution(Context):
             error = decisive(raised)
             if isinstance(error, Postpone):
                 return {"op": "release", "delay": error.delay}
-            if is_memory_full(error):
+            if postpones_for_memory(error):
                 self.log(f"[baton: postponed by {_MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
                 return {"op": "release", "delay": _MEMORY_FULL_DELAY, "memoryFull": True}
             self.log("".join(traceback.format_exception(raised)))
@@ -199,4 +200,4 @@ class Execution(Context):
         finally:
             running_job.reset(outer_job)
             running_context.reset(outer_context)
-            in_handler.reset(outer_mark)
+            handler_sends.reset(outer_sends)

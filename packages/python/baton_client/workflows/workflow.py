@@ -17,10 +17,11 @@ from contextvars import ContextVar
 from typing import Any, NamedTuple, NoReturn
 
 from ..endings import GiveUp, Suspended, decisive
-from ..errors import BatonError, ChildFailed, ClaimLost, invalid, is_memory_full
+from ..errors import BatonError, ChildFailed, ClaimLost, invalid
 from ..running.claim import Operation
 from ..running.context import Context
 from ..sending.call import Call, Parent
+from ..sending.handler_sends import handler_sends, postpones_for_memory, running_step
 from ..transport.waiting import ASYNC, Waiter
 from ..values import Duration, Object, check_name, logger, seconds_left
 from .children import postponed, read_round, reread_failed, send_round
@@ -173,16 +174,19 @@ class Workflow:
                 return step["value"]
             self._check_in_time(name)
             self._running[name] = suffix
-        outer = step_suffix.set(suffix)
+        outer_suffix, outer_name = step_suffix.set(suffix), running_step.set(name)
         try:
             value = function()
             if inspect.isawaitable(value):
                 if waiter is not ASYNC:
                     self._stop(GiveUp(f"the step {name!r} has an async function, so it needs `await job.step_async()`"))
                 value = await value
-            return (await self._end(waiter, dict(step, value=value)))["value"]
+            saved = await self._end(waiter, dict(step, value=value))
+            if sends := handler_sends.get():
+                sends.forget(name)
+            return saved["value"]
         except Exception as error:
-            if is_memory_full(error):  # A passing shortage must not become the step's saved outcome, even if the handler catches it.
+            if postpones_for_memory(error):  # A passing shortage must not become the step's saved outcome, even if the handler catches it.
                 self._stop(error)
             with self._lock:
                 self._errors.add(step, error)
@@ -190,7 +194,8 @@ class Workflow:
         finally:
             with self._lock:
                 del self._running[name]
-            step_suffix.reset(outer)
+            step_suffix.reset(outer_suffix)
+            running_step.reset(outer_name)
 
     async def sleep(self, waiter: Waiter, name: str, duration: Duration) -> None:
         delay = seconds_left(duration)

@@ -120,6 +120,11 @@ define("forward", async ({ how }, job) => {
   return "sent";
 });
 
+define("send_around_gate", async ({ before }, job) => {
+  await app.sendMany(Array.from({ length: before }, (_, value) => tasks.echo.call({ value })));
+  await tasks.echo.send({ value: await gated({ value: "after" }, job) });
+});
+
 if (SHOP_PARTS) {
   define("part", ({ value }) => value, { queue: `${queue}.parts` });
   define("fan_out", ({ count }, job) => job.gather("parts", Array.from({ length: count }, (_, value) => tasks.part.call({ value }))));

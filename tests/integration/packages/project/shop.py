@@ -184,6 +184,12 @@ async def forward(how):
     return "sent"
 
 
+@app.task(queue=QUEUE)
+def send_around_gate(before):
+    app.send_many([echo.call(value) for value in range(before)])
+    echo.send(gated("after"))
+
+
 if "SHOP_PARTS" in os.environ:
     part = app.task(name="part", queue=f"{QUEUE}.parts")(lambda value: value)
 

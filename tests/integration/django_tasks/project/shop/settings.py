@@ -20,6 +20,7 @@ TASKS = {"default": baton(["default", "forgetful"]),
          "retrying": baton(["default"], attempts=3, backoff=0),
          "hasty": baton(["default"], timeout="1s"),
          "nightly": baton(["nightly"], attempts=2, backoff=0, timeout="500ms", max_expiries=1),
+         "impatient": baton(["default", "short"], attempts=2, send_timeout=2),
          "anywhere": baton([]),
          "outbox": baton([], outbox="default"),
          "immediate": {"BACKEND": "django.tasks.backends.immediate.ImmediateBackend"}}

@@ -36,6 +36,11 @@ def postponed(context):
 
 
 @task
+def forward():
+    return echo.using(backend="impatient").enqueue().id
+
+
+@task
 def misbehave(how):
     return {"hang": threading.Event().wait, "crash": lambda: os._exit(3), "set": set, "large": lambda: "x" * 2**20}[how]()
 
