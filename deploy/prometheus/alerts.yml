@@ -393,7 +393,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "New tasks are refused, because center {{ $labels.instance }} is short of memory"
-          description: "Workers go on, but tasks that send tasks may be postponed until you free memory. `baton center status` says what takes the memory."
+          description: "Workers go on, but tasks that send tasks may be postponed or fail until you free memory. `baton center status` says what takes the memory."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/memory-full.html'
       - alert: BatonSyncSlow
         expr: histogram_quantile(0.99, rate(baton_sync_seconds_bucket[5m])) > 0.25 or histogram_quantile(0.5, rate(baton_sync_seconds_bucket[5m])) > 0.1
