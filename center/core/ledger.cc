@@ -207,6 +207,7 @@ std::uint32_t Ledger::replicas() const { return tables_->counters.replicas; }
 Millis Ledger::repair_after() const { return Millis(tables_->counters.repair_after_ms); }
 std::uint64_t Ledger::finished_max() const { return tables_->counters.finished_max; }
 std::uint64_t Ledger::finished_kept() const { return tables_->finished.all().size; }
+std::uint64_t Ledger::rows() const { return tables_->rows.used(); }
 const Lineage& Ledger::lineage() const { return tables_->counters.lineage; }
 std::uint64_t Ledger::state_hash() const { return tables_->counters.state_hash; }
 

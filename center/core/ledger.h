@@ -116,6 +116,7 @@ class Ledger {
   [[nodiscard]] Millis repair_after() const;     // 0 if repair is off
   [[nodiscard]] std::uint64_t finished_max() const;
   [[nodiscard]] std::uint64_t finished_kept() const;  // the rows that count towards that limit
+  [[nodiscard]] std::uint64_t rows() const;           // of tasks in any state
   [[nodiscard]] std::vector<PlacedShard> placed_shards()
       const;  // also removed ones and topics', in order
   [[nodiscard]] std::optional<ManagerView> find_manager(Incarnation incarnation) const;

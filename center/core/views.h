@@ -79,6 +79,7 @@ struct QueueDetailView {
   std::uint64_t fair_keys = 0;
   std::uint64_t finished_kept = 0;
   std::uint64_t finished_kept_bytes = 0;
+  std::uint64_t kept_for_parents = 0;  // finished tasks that are not among `finished_kept` yet
   std::uint64_t ready_bytes = 0;
 };
 

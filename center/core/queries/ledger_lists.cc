@@ -236,6 +236,7 @@ Result<QueueDetailView> Ledger::find_queue(std::string_view name) const {
   view.fair_keys = tables.fair_keys.count(id);
   view.finished_kept = queue.finished.size;
   view.finished_kept_bytes = queue.done_bytes;
+  view.kept_for_parents = queue.kept_for_parents;
   view.ready_bytes = queue.ready_bytes;
   return view;
 }

@@ -30,6 +30,10 @@ std::uint64_t Holdings::reserved_bytes() const { return results_to_come * kBytes
 
 std::uint64_t Holdings::failure_bytes() const { return without_row * kBytesPerFailed; }
 
+std::uint64_t Holdings::failed_bytes() const {
+  return (unfinished - without_row + dead) * kBytesPerFailed;
+}
+
 std::string Holdings::explain(std::uint64_t used) const {
   struct Kind {
     std::uint64_t bytes;
@@ -62,7 +66,7 @@ void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {
     const std::uint64_t unfinished =
         queue.ready + queue.delayed + queue.claimed + queue.held + queue.blocked;
     partial_.unfinished += unfinished;
-    partial_.without_row += queue.ready + queue.delayed - queue.retrying + queue.blocked;
+    ended_rows_ += queue.dead + detail.finished_kept + detail.kept_for_parents;
     partial_.dead += queue.dead + queue.quarantined;
     partial_.finished += detail.finished_kept;
     // Keys above a lowered limit go only as new keys come, so they must not keep those out.
@@ -72,6 +76,9 @@ void HoldingsCounter::count_more(const Ledger& ledger, std::size_t queues) {
   cursor_ = page.next;
   if (!cursor_.empty()) return;
   last_ = std::exchange(partial_, {});
+  const std::uint64_t with_row =
+      ledger.rows() - std::min(ledger.rows(), std::exchange(ended_rows_, 0));
+  last_.without_row = last_.unfinished - std::min(last_.unfinished, with_row);
   const std::uint64_t finished_max = ledger.finished_max();
   last_.results_to_come =
       std::min(last_.results_to_come, finished_max - std::min(finished_max, last_.finished));

@@ -16,7 +16,7 @@ struct Holdings {
   std::uint64_t keys = 0;        // Idempotency keys, as far as their queues may keep them.
   // How many more finished tasks the queues will keep once the unfinished ones have run.
   std::uint64_t results_to_come = 0;
-  // Unfinished tasks that may have no row yet: all but the claimed, held and retrying ones.
+  // Unfinished tasks that have no row yet. A task gets one with its first claim.
   std::uint64_t without_row = 0;
 
   [[nodiscard]] std::uint64_t count() const { return unfinished + dead + finished + keys; }
@@ -24,6 +24,8 @@ struct Holdings {
   [[nodiscard]] std::uint64_t reserved_bytes() const;
   // Returns how much more memory the backlog would take if all its tasks retried or died.
   [[nodiscard]] std::uint64_t failure_bytes() const;
+  // Returns about how much the tasks take that have already been claimed, or have died.
+  [[nodiscard]] std::uint64_t failed_bytes() const;
   // Says what takes the `used` bytes of a center, and what the operator can do about it.
   [[nodiscard]] std::string explain(std::uint64_t used) const;
 };
@@ -39,6 +41,7 @@ class HoldingsCounter {
  private:
   Holdings last_;
   Holdings partial_;
+  std::uint64_t ended_rows_ = 0;  // Those of the queues in `partial_`.
   std::string cursor_;
   Lsn began_at_;
 };

@@ -41,9 +41,13 @@ void MemoryGauge::add(const Sample& sample, MonoTime now) {
     peak_ = sample;
   }
   used_ = sample.bytes - std::min({discount(sample), sample.max / 3, sample.bytes});
-  const auto if_all_fail = static_cast<double>(used_ + sample.failure_bytes);
-  used_ = std::max(used_, static_cast<std::uint64_t>(if_all_fail * share_of_machine(sample)));
-  const std::uint64_t percent = used_ * 100 / std::max<std::uint64_t>(sample.max, 1);
+  const auto if_all_fail = static_cast<std::uint64_t>(
+      static_cast<double>(used_ + sample.failure_bytes) * share_of_machine(sample));
+  const bool has_reserve =
+      std::max(excess_of(used_, sample.failed_bytes), if_all_fail) < sample.max;
+  used_ = std::max(used_, if_all_fail);
+  std::uint64_t percent = used_ * 100 / std::max<std::uint64_t>(sample.max, 1);
+  if (has_reserve) percent = std::min<std::uint64_t>(percent, 99);
   if (state_at(percent) >= state_ || now - reached_at_ >= kBelowFor) {
     state_ = state_at(percent);
     reached_at_ = now;

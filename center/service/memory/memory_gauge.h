@@ -8,6 +8,9 @@
 //
 // A backlog grows when its tasks fail, and no refusal can stop that. So the gauge also takes the
 // share of the whole machine that the center would need then, and reports the greater share.
+// Once the tasks have failed, they can be far above the maximum. Their handlers must still be able to
+// send tasks, or the backlog would never finish. So until the machine itself is full, what they take
+// refuses only new tasks.
 #pragma once
 
 #include <cstdint>
@@ -32,6 +35,7 @@ class MemoryGauge {
     std::uint64_t max = 0;
     std::uint64_t failure_bytes = 0;  // What comes on top if the whole backlog fails.
     std::uint64_t limit = 0;          // What the kernel allows, or 0 if that is unknown.
+    std::uint64_t failed_bytes = 0;   // The part of `bytes` that tasks have gained by failing.
   };
 
   void add(const Sample& sample, MonoTime now);

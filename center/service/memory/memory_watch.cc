@@ -77,7 +77,9 @@ void MemoryWatch::measure(const Ledger& ledger, std::size_t queues_to_count) {
     probe_.trim();
     bytes = probe_.used() + holdings.reserved_bytes();
   }
-  gauge_.add({bytes, holdings.count(), max, holdings.failure_bytes(), limit_}, loop_.now());
+  gauge_.add(
+      {bytes, holdings.count(), max, holdings.failure_bytes(), limit_, holdings.failed_bytes()},
+      loop_.now());
 
   const v1::MemoryState before = last_.state();
   last_.set_used_bytes(gauge_.used());

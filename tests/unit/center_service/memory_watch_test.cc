@@ -60,6 +60,33 @@ TEST_CASE_METHOD(Bench, "no memory is set aside for the failure of a task that h
   CHECK(counter.last().without_row == 6);
 }
 
+TEST_CASE_METHOD(Bench, "a backlog that has failed leaves room for what its handlers send") {
+  constexpr std::uint32_t kTasks = 1000;
+  constexpr std::uint64_t kMax = 200 * kTasks;
+  MemoryWatch watch = watch_with(kMax, 3 * kMax);
+  const auto state_at = [&](std::uint64_t percent) {
+    process_bytes = kMax / 100 * percent;
+    watch.tick(world.ledger());
+    return watch.last().state();
+  };
+  REQUIRE(world.set({.keep = KeepFinished::kNone}).ok());
+  world.create(manager, kTasks);
+  REQUIRE(state_at(5) == v1::MEMORY_OK);
+
+  world.attach(manager, 1);
+  world.demand(manager, 1, kTasks);
+  const std::vector<Grant> grants = world.grants();
+  REQUIRE(grants.size() == kTasks);
+  const bool is_due = GENERATE(false, true);
+  for (std::uint32_t at = 0; at < kTasks; ++at) {
+    Operation nack = test::LedgerDriver::operation(at + 1, OperationKind::kNack, grants[at]);
+    if (is_due) nack.delay = Millis(0);
+    world.operate(manager, 1, nack);
+  }
+  CHECK(state_at(180) == v1::MEMORY_REFUSING);
+  CHECK(state_at(280) == v1::MEMORY_EXHAUSTED);
+}
+
 TEST_CASE_METHOD(Bench, "far below its maximum, a center trims once its ledger has halved") {
   MemoryWatch watch = watch_with(1000 * kMiB, 0);
   const auto pass_seconds = [&] {
