@@ -331,7 +331,7 @@ Status ShardLogs::erase(ShardId shard) {
 
 void ShardLogs::reclaim(ShardId erased) {
   if (context_.background == nullptr) return;
-  if (!reclaimer_)
+  if (!reclaimer_ || !room_)
     reclaimer_.emplace(context_.loop, *context_.background,
                        std::bind_front(&KvStore::compact, store_.get()),
                        std::bind_front(&CompactionRoom::fits, &room_.emplace(*store_)));

@@ -19,7 +19,7 @@ void DeletedRanges::add(std::string from, std::string to, std::uint64_t bytes) {
   if (bytes == 0) return;
   bytes_ += bytes;
   auto range = ranges_.try_emplace(std::move(from)).first;
-  range->second.to = std::max(range->second.to, std::move(to));
+  if (range->second.to < to) range->second.to = std::move(to);
   range->second.deleted += bytes;
   if (range != ranges_.begin()) {
     const auto before = std::prev(range);

@@ -188,7 +188,7 @@ Collector::Job PayloadLog::collector_job(const StretchRecord& stretch,
 
 // Queues the keys that a collection has deleted. `stretch` is the record from before it.
 void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome& outcome) {
-  if (!reclaimer_) return;
+  if (!reclaimer_ || !deleted_) return;
   const ShardId shard = options_.shard;
   const Lsn end = stretch.last.next();
   const std::optional<Lsn> in_segments = store_.segments().first_lsn(shard.value());
@@ -247,11 +247,11 @@ void PayloadLog::reclaim_rest(const StretchRecord& collected) {
 }
 
 std::uint64_t PayloadLog::unreclaimed_bytes() const {
-  return reclaimer_ ? reclaimer_->bytes() + deleted_->bytes() : 0;
+  return reclaimer_ && deleted_ ? reclaimer_->bytes() + deleted_->bytes() : 0;
 }
 
 void PayloadLog::reclaim_now() {
-  if (!reclaimer_) return;
+  if (!reclaimer_ || !deleted_) return;
   deleted_->pass_on_eagerly();
   reclaimer_->start();
 }

@@ -15,7 +15,7 @@ class TaskIndex {
  public:
   static constexpr std::uint64_t kBlockTasks = EdgeSet::kNumbers;
   // Each state has the list of its number, but delayed tasks that wait for a retry have their own.
-  static constexpr unsigned kRetrying = static_cast<unsigned>(TaskState::kVoid) + 1;
+  static constexpr unsigned kRetrying = static_cast<unsigned>(client::TaskState::kVoid) + 1;
 
   struct Run {
     QueueId queue;

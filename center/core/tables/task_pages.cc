@@ -230,8 +230,9 @@ void TaskPages::set(Offset offset, TaskValue value) {
   TaskValue& place = page->values.edit()[offset.value() % kPageTasks];
   BATON_CHECK(!place.finished());
   place = value;
-  if (value.finished() && (--page->live == 0 || page->live == kSparseTasks))
-    free_unneeded(number, page->live);
+  if (!value.finished()) return;
+  --page->live;
+  if (page->live == 0 || page->live == kSparseTasks) free_unneeded(number, page->live);
 }
 
 void TaskPages::append(std::uint64_t count, TaskValue value, std::uint64_t order, WallTime created,

@@ -314,7 +314,7 @@ TEST_CASE_METHOD(World, "an entry expires no more dead tasks than its budget") {
   settle();
   tick(1s);
   REQUIRE(set({.discard_dead_after = 1s}).ok());
-  CHECK(queue().queue.dead == 2 * kBudget);
+  CHECK(queue().queue.dead == 2 * std::uint64_t{kBudget});
   send({}, Continue{});
   CHECK(queue().queue.dead == kBudget);
   settle();

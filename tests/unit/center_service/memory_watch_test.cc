@@ -62,7 +62,7 @@ TEST_CASE_METHOD(Bench, "no memory is set aside for the failure of a task that h
 
 TEST_CASE_METHOD(Bench, "a backlog that has failed leaves room for what its handlers send") {
   constexpr std::uint32_t kTasks = 1000;
-  constexpr std::uint64_t kMax = 200 * kTasks;
+  constexpr std::uint64_t kMax = 200 * std::uint64_t{kTasks};
   MemoryWatch watch = watch_with(kMax, 3 * kMax);
   const auto state_at = [&](std::uint64_t percent) {
     process_bytes = kMax / 100 * percent;

@@ -34,8 +34,8 @@ class ClusterWorld {
   };
 
   // Runs until each manager may append to its own shard.
-  explicit ClusterWorld(std::uint32_t managers, ManagerOptions options = {})
-      : ClusterWorld(managers, std::move(options), Disks()) {}
+  explicit ClusterWorld(std::uint32_t managers, const ManagerOptions& options = {})
+      : ClusterWorld(managers, options, Disks()) {}
   ClusterWorld(std::uint32_t managers, ManagerOptions options, const Disks& disks,
                center::CenterOptions center = {});
 

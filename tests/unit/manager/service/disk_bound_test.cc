@@ -276,6 +276,7 @@ TEST_CASE("an entity topic gives back large values that a few small events have 
   OnRealDisks world(GENERATE(1U, 3U));
   world.create_topic(/*compact=*/true);
   std::vector<ClusterWorld::Event> small;
+  small.reserve(1000);
   for (int i = 0; i < 1000; ++i) small.push_back({"v", "", "small" + std::to_string(i)});
   world.publish(small);
   for (int i = 0; i < 300; ++i) world.publish({{std::string(kLarge, 'e'), "", std::to_string(i)}});
