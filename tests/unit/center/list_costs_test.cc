@@ -40,7 +40,8 @@ struct Lists : LedgerDriver {
   // Returns the first of the new tasks.
   TaskId store(const TestManager& at, std::vector<CreatedRun> runs) {
     const TaskId first(at.shard, created_hi_of(at.shard));
-    REQUIRE(create(at, std::move(runs)).status.ok());
+    const Status created = create(at, std::move(runs)).status;
+    REQUIRE(created.ok());
     return first;
   }
   void skip(const TestManager& at, std::uint64_t offsets) {
