@@ -35,8 +35,13 @@ bool was_purged(const LifeTasks& tasks, const LifeTask& task) {
 std::optional<Millis> time_of_end(const LifeTasks& tasks, const LifeTask& task, FinalState state) {
   const TaskOptions& options = task.wish->options;
   const std::string& queue = task.wish->queue;
-  if (state == FinalState::kCancelled && !was_purged(tasks, task))
-    return stated_or(options.time_to_live, shortest_of(tasks, queue, Kind::kTimeToLive));
+  if (state == FinalState::kCancelled && !was_purged(tasks, task)) {
+    const auto life = stated_or(options.time_to_live, shortest_of(tasks, queue, Kind::kTimeToLive));
+    if (!life || !tasks.may_have_expired(task)) return life;
+    // A dead task is cancelled when it expires, so whatever explains its death explains that too.
+    const auto death = time_of_end(tasks, task, FinalState::kDead);
+    return death ? std::min(life, death) : std::nullopt;
+  }
   if (state != FinalState::kDead || tasks.may_have_failed(task)) return std::nullopt;
   const auto total =
       stated_or(options.total_timeout, shortest_of(tasks, queue, Kind::kTotalTimeout));
