@@ -30,14 +30,17 @@ struct ManagerParts {
   JobGate gate;
 };
 
-// By itself, malloc keeps most of what a burst of work has freed. Trimming holds its locks, so it
-// waits until the manager is nearly idle.
-void trim_heap_regularly(Loop& loop, Worker& background, const ManagerParts& parts) {
+// By itself, malloc keeps most of what a burst of work has freed. Trimming holds its locks, so a busy
+// manager does it only at every third turn.
+void trim_heap_regularly(Loop& loop, Worker& background, const ManagerParts& parts,
+                         int skipped = 0) {
   constexpr std::uint64_t kIdleSyncsMax = 1000;
-  const auto trim = [&, syncs = parts.node->state().syncs.count()] {
-    if (parts.node->state().syncs.count() - syncs < kIdleSyncsMax)
-      background.run([] { ::malloc_trim(0); }, [] {});
-    trim_heap_regularly(loop, background, parts);
+  constexpr int kSkippedMax = 2;
+  const auto trim = [&, skipped, syncs = parts.node->state().syncs.count()] {
+    const bool is_idle = parts.node->state().syncs.count() - syncs < kIdleSyncsMax;
+    const bool trims = is_idle || skipped == kSkippedMax;
+    if (trims) background.run([] { ::malloc_trim(0); }, [] {});
+    trim_heap_regularly(loop, background, parts, trims ? 0 : skipped + 1);
   };
   loop.call_after(std::chrono::seconds(10), parts.gate.on_loop(trim));
 }
