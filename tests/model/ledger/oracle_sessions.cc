@@ -94,6 +94,7 @@ Status Oracle::demand(const std::string& from, const SessionDemand& c) {
   session.seen = now;
   if (!session.lines.contains(c.line)) {
     if (c.line <= session.last_line) return {ErrorCode::kNotFound, ""};
+    if (session.lines.size() == 64) return {ErrorCode::kRetryLater, ""};
     if (is_refused_name(c.queue)) return {ErrorCode::kInvalidArgument, ""};
     session.last_line = c.line;
     if (session.bearer && since(Rules::k8)) {
@@ -108,6 +109,7 @@ Status Oracle::demand(const std::string& from, const SessionDemand& c) {
   session.lines[c.line].lease = c.lease.count();
   session.credit =
       has(Mistake::kCreditAdds) ? session.credit + c.total : std::max(session.credit, c.total);
+  if (session.bearer && !wants_more(c.session)) update_waiting(c.session);
   eager_.push_back(c.session);
   return {};
 }
