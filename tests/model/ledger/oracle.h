@@ -344,7 +344,7 @@ class Oracle {
   void cut(TaskId id, client::ResultsLimit limit);
   bool give_way();
   [[nodiscard]] bool is_spared(TaskId id);
-  void discard_expired();
+  bool discard_expired();
   void cancel(TaskId id, Cause cause, const std::string& reason);
 
   // oracle_queues.cc

@@ -209,7 +209,8 @@ bool Oracle::is_spared(TaskId id) {
   });
 }
 
-void Oracle::discard_expired() {
+// Takes one task at a time, because the end of one can leave another without a reason to be spared.
+bool Oracle::discard_expired() {
   std::set<std::tuple<std::int64_t, QueueId, std::int64_t, TaskId>> due;
   for (const TaskId id : alive_) {
     const OracleTask& task = tasks[id];
@@ -219,10 +220,11 @@ void Oracle::discard_expired() {
     if (after > 0 && end <= led && !is_spared(id))
       due.emplace(end, intern(task.queue), task.died_at, id);
   }
-  for (const auto& [at, queue, died_at, id] : due) {
-    tasks[id].result = {};
-    end(id, TaskState::kCancelled, Cause::kDeadTooLong);
-  }
+  if (due.empty()) return false;
+  const TaskId first = std::get<TaskId>(*due.begin());
+  tasks[first].result = {};
+  end(first, TaskState::kCancelled, Cause::kDeadTooLong);
+  return true;
 }
 
 void Oracle::cancel(TaskId id, Cause cause, const std::string& reason) {

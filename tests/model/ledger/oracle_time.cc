@@ -147,7 +147,7 @@ void Oracle::do_due() {
   drop_idle_sessions();
   drop_idle_producers();
   open_bars();
-  discard_expired();
+  while (discard_expired()) continue;
 }
 
 std::int64_t Oracle::time_limit(const OracleTask& task) const {
