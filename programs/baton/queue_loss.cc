@@ -25,7 +25,7 @@ void add_finished_tasks(LossList& list, const client::QueueDetail& queue,
   list.add(surplus, "finished task", "", by_bytes > by_count ? "about" : "");
   if (wanted.keep_age >= queue.settings.keep_age) return;
   list.add(kept - surplus, surplus == 0 ? "finished task" : "more finished task",
-           "(those that ended over " + to_text(wanted.keep_age) + " ago)", "up to");
+           "(those that ended over " + to_text(wanted.keep_age) + " ago)", "at most");
 }
 
 }  // namespace
@@ -56,11 +56,11 @@ std::string loss_by_change(const client::QueueDetail& queue, const QueueChange& 
   const Millis after = wanted.discard_dead_after;
   if (after != Millis(0) && (before == Millis(0) || after < before))
     list.add(queue.info.dead, "dead task", "(those that died over " + to_text(after) + " ago)",
-             "up to");
+             "at most");
   const bool is_shorter = wanted.key_window < queue.settings.key_window;
   if (is_shorter || wanted.key_count < queue.settings.key_count) {
     const std::uint64_t safe = is_shorter ? 0 : std::min(queue.keys, wanted.key_count);
-    list.add(queue.keys - safe, "idempotency key", "", "up to");
+    list.add(queue.keys - safe, "idempotency key", "", "at most");
   }
   return list.warning("with these settings, queue '" + queue.info.name + "' gives up");
 }

@@ -90,7 +90,7 @@ void add_skipped(LossList& list, const TopicInfo& topic, const client::Subscript
   if (!to || !one.position) return list.add("an unknown number of events " + which);
   const Offset from = std::max(one.position, topic.first);
   const bool has_gaps = topic.settings.compact || !one.match.empty();
-  list.add(to->value() - std::min(*to, from).value(), "event", which, has_gaps ? "up to" : "");
+  list.add(to->value() - std::min(*to, from).value(), "event", which, has_gaps ? "at most" : "");
 }
 
 std::string limits_text(const TopicInfo& topic, std::optional<Offset> kept) {
@@ -110,7 +110,7 @@ std::string retention_text(const TopicInfo& topic, std::optional<Offset> kept) {
   const std::uint64_t events = kept->value() - topic.first.value();
   if (topic.settings.compact) {
     // Only reading all old events would show which of them are tombstones.
-    list.add(events, "tombstone", "", "up to");
+    list.add(events, "tombstone", "", "at most");
     return list.sentence(opening + "retention will delete") + "\n";
   }
   list.add(events, "event", "", "about");
@@ -167,7 +167,7 @@ void foresee_topic_removal(const std::string& topic, bool if_exists, Query& quer
     LossList list;
     if (info.leader.empty()) list.add("an unknown number of events");
     list.add(info.end.value() - info.first.value(), "event", "",
-             info.settings.compact ? "up to" : "");
+             info.settings.compact ? "at most" : "");
     list.add(info.subscriptions.size(), "subscription");
     tell(list.warning("removing topic '" + info.name + "' gives up"));
   });

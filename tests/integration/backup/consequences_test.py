@@ -124,7 +124,7 @@ def test_a_release_says_what_it_gives_up_today_and_asks_on_a_terminal(way):
                 cluster.topics.run(words)
             cluster.baton("schedule", "pause", "unwanted")
             told = [
-                "warning: topic entities: retention will delete up to 1 tombstone",
+                "warning: topic entities: retention will delete at most 1 tombstone",
                 "warning: topic large: retention will delete about 10 events",
                 "warning: topic old: retention will delete about 200 events; "
                 "the subscription of queue behind has not received up to 195 of them",

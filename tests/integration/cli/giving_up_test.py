@@ -108,8 +108,8 @@ def test_a_queue_names_the_finished_tasks_and_keys_that_it_would_drop(cluster):
     cluster.consume("kept", 5, "--exec", "cat")
     assert "warning" not in said(cluster, "queue set kept --keep-count 5 --keep-age 2d")
     assert "gives up 3 finished tasks" in answer(cluster, "queue set kept --keep-count 2", "n")
-    assert "up to 5 finished tasks" in said(cluster, "queue set kept --keep-age 1h --dry-run")
-    assert "up to 4 idempotency keys" in said(cluster, "queue set kept --key-count 1 --dry-run")
+    assert "at most 5 finished tasks" in said(cluster, "queue set kept --keep-age 1h --dry-run")
+    assert "at most 4 idempotency keys" in said(cluster, "queue set kept --key-count 1 --dry-run")
     assert "gives up 1 finished task" in said(cluster, "queue set kept --keep-count 4")
     loss = "gives up 4 finished tasks and 5 idempotency keys"
     assert loss in said(cluster, "queue remove kept --dry-run")

@@ -55,7 +55,7 @@ def test_a_dead_task_expires_in_an_idle_cluster_once_it_holds_no_ordering_key(cl
     holder = cluster.baton("produce", "-q", "mail", "--order-key", "ann", stdin="x\n").strip()
     plain, = cluster.produce("mail", ["x"])
     cluster.consume("mail", 2, "--exec", "exit 1", code=None)
-    assert "up to 2 dead tasks" in cluster.run("queue", "set", "mail", "--discard-dead-after", "1s")[2]
+    assert "at most 2 dead tasks" in cluster.run("queue", "set", "mail", "--discard-dead-after", "1s")[2]
     await_fields(lambda: cluster.task(plain), {"state": "cancelled"})
     assert cluster.rows("task", "history", plain)[-1]["cause"] == "dead_too_long"
     cluster.baton("task", "payload", plain, code=3)
