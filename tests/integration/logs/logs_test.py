@@ -117,5 +117,6 @@ def test_dropped_output_frees_the_disk_although_small_tasks_around_it_live(clust
         def mebibytes() -> int:
             return int(subprocess.run(["du", "-sm", "--exclude=ballast", store], capture_output=True, check=False).stdout.split()[0])
 
-        await_condition(lambda: time.sleep(0.5) or mebibytes() < 22, 90, "most of the 36 MB are freed")
+        # What stays is five files of 4 MiB (the two newest, two prepared ones and a spare), and under 3 MiB of live records.
+        await_condition(lambda: time.sleep(0.5) or mebibytes() < 25, 90, "most of the 36 MB are freed")
         assert len(cluster.consume("waiting", 1200)) == 1200
