@@ -13,6 +13,7 @@ constexpr Duration kLookLimit = std::chrono::seconds(10);
 // may then be in a backoff of 10 s.
 constexpr Duration kResultLimit = std::chrono::seconds(18) + kLookLimit;
 constexpr std::size_t kAtOnce = 32;
+constexpr std::size_t kHistoriesMax = 16;
 constexpr std::size_t kExplained = 5;
 
 }  // namespace
@@ -150,14 +151,23 @@ void SimInspector::wait_for_end(TaskId task, client::TaskState end) {
       });
 }
 
+// A task without an attempt timeout is looked at only if no other is waiting.
 void SimInspector::look_at_attempts(TaskId task) {
-  // Ask sequentially, since a center reads one history at a time.
-  if (std::exchange(reading_history_, true)) return;
+  const bool has_timeout = world_.tasks.with_attempt_timeout.contains(task);
+  if (histories_.size() >= (has_timeout ? kHistoriesMax : 1)) return;
+  histories_.push_back(task);
+  if (histories_.size() == 1) read_next_history();
+}
+
+// A center reads one history at a time.
+void SimInspector::read_next_history() {
+  const TaskId task = histories_.front();
   results_awaited_++;
   client().admin().task_history(
       task, 1000, "", kLookLimit, [this, task](const Result<client::HistoryPage>& page) {
         results_awaited_--;
-        reading_history_ = false;
+        histories_.pop_front();
+        if (!histories_.empty()) read_next_history();
         if (!page.ok()) return;
         std::map<Token, Millis> began;
         for (const client::HistoryEvent& event : page.value().events) {

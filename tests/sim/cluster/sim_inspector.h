@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -43,6 +44,7 @@ class SimInspector final : public SimClient {
   void look_at_result(TaskId task, const client::TaskInfo& info);
   // Records which attempts timed out according to the ledger, and after how long.
   void look_at_attempts(TaskId task);
+  void read_next_history();
   // Checks that no queue keeps more finished tasks than allowed.
   void look_at_queues();
   // Checks that waiting for a finished task returns at once.
@@ -55,7 +57,7 @@ class SimInspector final : public SimClient {
   std::vector<TaskId> to_ask_;       // in this round
   std::size_t unanswered_ = 0;       // of this round
   std::size_t results_awaited_ = 0;  // Includes waits for a task's end.
-  bool reading_history_ = false;
+  std::deque<TaskId> histories_;     // to be read; the first one is being read
 };
 
 }  // namespace baton::sim

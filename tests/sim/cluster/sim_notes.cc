@@ -54,6 +54,8 @@ void note_produced(SimWorld& world, std::uint64_t operation,
       world.sometimes.happened("key in conflict");
     if (outcome.confirmed())
       world.tasks.exists(outcome.task, wish->second.queue, wish->second.content);
+    if (outcome.confirmed() && wish->second.options.attempt_timeout > Millis(0))
+      world.tasks.with_attempt_timeout.insert(outcome.task);
     // Another produce with this key may get the task that was refused here.
     if (failed && !wish->second.options.key.empty())
       return world.history.end(operation, now, check::Outcome::kUnknown);

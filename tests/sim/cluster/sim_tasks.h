@@ -61,6 +61,7 @@ class SimTasks {
   }
 
   check::LifeBook book;
+  std::set<TaskId> with_attempt_timeout;
   bool any_ends_early = false;  // A queue has such a timeout for all its tasks.
   bool settled = false;         // The operator has made all remaining decisions.
 
