@@ -1,5 +1,5 @@
 // Translates the task list's filter language (docs/reference/page.md) into a query for GET /tasks.
-import { STATES } from "./api/types";
+import { STATES } from "./api/types.ts";
 
 export interface Filter {
   query: Record<string, string>;

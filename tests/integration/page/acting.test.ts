@@ -1,8 +1,8 @@
 // Actions on the page show their count first, and then change exactly those tasks.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite.ts";
 
 const answer = (page: Page, question: string, button: string) =>
   press(page.getByRole("dialog", { name: question }), button);

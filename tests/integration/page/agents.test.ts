@@ -1,10 +1,10 @@
 // Real agents on screen: create, fail, recover, migrate, overload.
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
-import type { Task, Worker } from "../../../web/src/api/types";
-import { assertAccessible, assertFits } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+import type { Task, Worker } from "../../../web/src/api/types.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite.ts";
 
 const ADDITION = { operation: "addition", values: [10, 20, 30, 40, 50] };
 // It saves a checkpoint soon, and lasts even on a slow machine.

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
-import type { Queue } from "../../../web/src/api/types";
+import type { Queue } from "../../../web/src/api/types.ts";
 
 /** Generous, for sanitized daemons on a busy machine; nothing waits that long when all is well. */
 export const PATIENCE_MS = 45_000;

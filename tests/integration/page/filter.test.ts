@@ -1,7 +1,7 @@
 // The filter language of the task list.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isTaskId, parseFilter, term, withState } from "../../../web/src/filter";
+import { isTaskId, parseFilter, term, withState } from "../../../web/src/filter.ts";
 
 test("every term becomes a parameter", () => {
   const text =

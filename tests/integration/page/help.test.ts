@@ -1,9 +1,9 @@
 // Every manager serves the manual.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { assertAccessible, assertFits } from "./checks";
-import { crawl } from "./links";
-import { cluster, open, press, region, sees, suite, test } from "./suite";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { crawl } from "./links.ts";
+import { cluster, open, press, region, sees, suite, test } from "./suite.ts";
 
 suite("the help", () => {
   test("behind a proxy no link is dead, and all of it is under 2 MB", () =>

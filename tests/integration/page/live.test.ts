@@ -1,10 +1,10 @@
 // The page shows changes in the cluster without a reload, and with few requests.
 import assert from "node:assert/strict";
 import type { Page, Request } from "playwright-core";
-import type { Center, Manager, Shard } from "../../../web/src/api/types";
-import { assertAccessible, assertFits } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+import type { Center, Manager, Shard } from "../../../web/src/api/types.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite.ts";
 
 /** The states of the marks that have travelled through the picture, by task. */
 async function recordTrips(page: Page): Promise<Map<string, string[]>> {

@@ -1,10 +1,10 @@
 // How the page keeps and colours a log.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { LogPiece } from "../../../web/src/api/types";
-import { appended, CHARACTERS_MAX, EMPTY_LOG, PIECES_MAX } from "../../../web/src/logs/buffer";
-import { LogReader } from "../../../web/src/logs/reader";
-import { spansOf } from "../../../web/src/logs/terminal";
+import type { LogPiece } from "../../../web/src/api/types.ts";
+import { appended, CHARACTERS_MAX, EMPTY_LOG, PIECES_MAX } from "../../../web/src/logs/buffer.ts";
+import { LogReader } from "../../../web/src/logs/reader.ts";
+import { spansOf } from "../../../web/src/logs/terminal.ts";
 
 const out = (text: string, attempt = 1): LogPiece => ({ attempt, stream: "stdout", text });
 const shown = (written: string) =>

@@ -1,5 +1,5 @@
 // Prints the weight of the page and its time to first useful paint: run.py measure http://HOST:PORT
-import { type FirstVisit, firstVisit, launch } from "./browser";
+import { type FirstVisit, firstVisit, launch } from "./browser.ts";
 
 const VISITS = 9;
 

@@ -1,11 +1,11 @@
 // The operator's question, in the situations that raise it: is work getting done, and if not, what is in the way?
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
-import type { Manager, Past, Queue, Settings, Task } from "../../../web/src/api/types";
-import { isYounger, perSecond, quietFor, rate } from "../../../web/src/live/rate";
-import { assertAccessible } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, suite, test } from "./suite";
+import type { Manager, Past, Queue, Settings, Task } from "../../../web/src/api/types.ts";
+import { isYounger, perSecond, quietFor, rate } from "../../../web/src/live/rate.ts";
+import { assertAccessible } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, suite, test } from "./suite.ts";
 
 const needs = (page: Page) => region(page, "Needs attention");
 const figure = (page: Page, name: string) => page.locator(".figures > div", { has: page.getByRole("img", { name }) });

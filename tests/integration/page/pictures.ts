@@ -1,7 +1,7 @@
 // Takes the screenshots of the docs. scripts/dev pictures starts the demonstration, and passes the address of its page.
 import { execFileSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
-import { launch } from "./browser";
+import { launch } from "./browser.ts";
 
 const run = (program: string, ...words: string[]) => execFileSync(program, words, { encoding: "utf8" }).trim();
 const demo = (command: string) => run("scripts/demo.sh", ...command.split(" "));

@@ -9,8 +9,8 @@ import { createInterface } from "node:readline";
 import { it } from "node:test";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
-import { launch } from "./browser";
-import { PATIENCE_MS, until } from "./cluster";
+import { launch } from "./browser.ts";
+import { PATIENCE_MS, until } from "./cluster.ts";
 
 const DEMO = `${dirname(String(process.env.BATON_DAEMONS))}/../../../scripts/demo.sh`;
 const PLAIN_ADDITION = '{"operation": "addition", "values": [10, 20, 30, 40, 50]}';

@@ -5,9 +5,9 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { describe, it } from "node:test";
 import type { Page } from "playwright-core";
-import { launch } from "./browser";
-import { assertFits } from "./checks";
-import { PATIENCE_MS } from "./cluster";
+import { launch } from "./browser.ts";
+import { assertFits } from "./checks.ts";
+import { PATIENCE_MS } from "./cluster.ts";
 
 const daemons = spawn(String(process.env.BATON_DAEMONS), ["secured"], { stdio: ["pipe", "pipe", "inherit"] });
 const lines = createInterface(daemons.stdout)[Symbol.asyncIterator]();

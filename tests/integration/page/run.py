@@ -45,10 +45,13 @@ def install(tools: Path) -> Path:
     return modules
 
 
-def check(scratch: Path) -> None:
-    """Works on a copy, since tsc looks for packages only above the sources."""
+def copy_sources(scratch: Path) -> None:
+    """All work is done on a copy, since Node.js and tsc look for packages only above the sources."""
     for folder in ("web", TESTS):
         shutil.copytree(ROOT / folder, scratch / folder, ignore=shutil.ignore_patterns("node_modules", "dist"))
+
+
+def check(scratch: Path) -> None:
     (scratch / "gateway").symlink_to(ROOT / "gateway")
     subprocess.run([need("npm"), "run", "--silent", "types"], cwd=scratch / "web", check=True)
     for folder in ("web", TESTS):
@@ -58,12 +61,9 @@ def check(scratch: Path) -> None:
 
 
 def run(scratch: Path, name: str, arguments: list[str]) -> None:
-    program = scratch / f"{name}.mjs"
-    subprocess.run([scratch / "node_modules/.bin/esbuild", HERE / f"{name}.ts", "--bundle", "--format=esm",
-                    "--packages=external", "--sourcemap", "--log-level=warning", f"--outfile={program}"], check=True)
     variables = {"BATON_DAEMONS": str(HERE / "daemons.py"), "PYTHONPATH": str(ROOT),
                  "BATON_SOURCE": str(ROOT), "PYTHONDONTWRITEBYTECODE": "1"}
-    subprocess.run([need("node"), "--enable-source-maps", "--test-reporter=spec", program, *arguments],
+    subprocess.run([need("node"), "--test-reporter=spec", scratch / TESTS / f"{name}.ts", *arguments],
                    env={**os.environ, **variables}, check=True)
 
 
@@ -82,6 +82,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="baton-test-") as folder:
         scratch = Path(folder)
         (scratch / "node_modules").symlink_to(install(wanted.tools.resolve()))
+        copy_sources(scratch)
         if wanted.name == "check":
             check(scratch)
         else:

@@ -1,10 +1,10 @@
 // Schedules on the page: their life, long lists, overdue schedules, and clusters that are too old for them.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import type { Schedule } from "../../../web/src/api/types";
-import { assertAccessible, assertFits } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, suite, test } from "./suite";
+import type { Schedule } from "../../../web/src/api/types.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, suite, test } from "./suite.ts";
 
 const HOSTILE = "<img/src=x/onerror=alert(1)>";
 const LIST = /\/api\/v1\/schedules\?/;

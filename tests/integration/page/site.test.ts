@@ -7,9 +7,9 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { it } from "node:test";
 import { fileURLToPath } from "node:url";
-import { launch } from "./browser";
-import { PATIENCE_MS } from "./cluster";
-import { crawl } from "./links";
+import { launch } from "./browser.ts";
+import { PATIENCE_MS } from "./cluster.ts";
+import { crawl } from "./links.ts";
 
 // run.py has put this program into a temporary directory.
 const site = fileURLToPath(new URL("site", import.meta.url));

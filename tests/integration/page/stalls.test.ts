@@ -1,8 +1,8 @@
 // What the overview takes for a standstill of a topic or a subscription.
 import assert from "node:assert/strict";
 import { it } from "node:test";
-import type { Subscription, Topic } from "../../../web/src/api/types";
-import { stallWatcher } from "../../../web/src/topics/stalls";
+import type { Subscription, Topic } from "../../../web/src/api/types.ts";
+import { stallWatcher } from "../../../web/src/topics/stalls.ts";
 
 const LAGGING = { queue: "q", match: [], ahead: 9, position: 1, lag: 3, lost: 0, unfinished: 0 };
 const TOPIC = { name: "t", shard: 7, compact: false, keepAge: 0, keepBytes: 0, sealed: false, leader: "m1" };

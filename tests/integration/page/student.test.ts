@@ -1,10 +1,10 @@
 // What a person reads while watching tasks: the list, a task's page, the picture and the form.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import type { Task, Worker } from "../../../web/src/api/types";
-import { assertAccessible, assertFits } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+import type { Task, Worker } from "../../../web/src/api/types.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite.ts";
 
 const LONG = { operation: "addition", values: Array(300).fill(1), seconds: 100 };
 

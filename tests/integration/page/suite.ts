@@ -2,12 +2,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { BrowserContextOptions, Locator, Page } from "playwright-core";
-import { launch } from "./browser";
-import { Cluster, PATIENCE_MS } from "./cluster";
+import { launch } from "./browser.ts";
+import { Cluster, PATIENCE_MS } from "./cluster.ts";
 
 const NO_INTERNET = "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1";
 
-// Not in hooks of the test runner: Node.js 18 hangs when one of them fails.
 export const cluster = new Cluster();
 await cluster.ready();
 export const browser = await launch(NO_INTERNET);

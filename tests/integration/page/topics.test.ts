@@ -1,10 +1,10 @@
 // Topics on the page: their life, their subscriptions, the tail, and the values of entities.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import type { Topic } from "../../../web/src/api/types";
-import { assertAccessible, assertFits } from "./checks";
-import { until } from "./cluster";
-import { cluster, open, press, region, row, sees, suite, test } from "./suite";
+import type { Topic } from "../../../web/src/api/types.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, suite, test } from "./suite.ts";
 
 const HOSTILE = "<img/src=x/onerror=alert(1)>";
 

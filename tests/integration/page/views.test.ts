@@ -1,9 +1,9 @@
 // Every view: empty and full of hostile strings, wide and narrow, light and dark, in three languages.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import { firstVisit } from "./browser";
-import { assertAccessible, assertFits } from "./checks";
-import { browser, cluster, open, press, region, sees, suite, test, withPage } from "./suite";
+import { firstVisit } from "./browser.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { browser, cluster, open, press, region, sees, suite, test, withPage } from "./suite.ts";
 
 const hostile = (what: string) =>
   `"'></pre><img src=x onerror=alert(1)><script>alert(2)</script>\u202e مهمة 任务 ${what}`;

@@ -1,11 +1,11 @@
 // Steps, signals, replaced tasks and rates on the page. The tests play the worker, over REST.
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
-import type { Settings } from "../../../web/src/api/types";
-import { stepsIn } from "../../../web/src/workflows/checkpoint";
-import { assertAccessible, assertFits } from "./checks";
-import { type Claim, until } from "./cluster";
-import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite";
+import type { Settings } from "../../../web/src/api/types.ts";
+import { stepsIn } from "../../../web/src/workflows/checkpoint.ts";
+import { assertAccessible, assertFits } from "./checks.ts";
+import { type Claim, until } from "./cluster.ts";
+import { cluster, open, press, region, row, sees, stateIs, suite, test } from "./suite.ts";
 
 const START = Date.UTC(2025, 0, 1);
 const LARGE = "12345678901234567891";

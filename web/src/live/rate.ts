@@ -1,5 +1,5 @@
 // Turns the counts of GET /past into rates. A rate takes the window and the unit in which it says something.
-import type { Past } from "../api/types";
+import type { Past } from "../api/types.ts";
 
 export const UNIT_SECONDS = { second: 1, minute: 60, hour: 3600 };
 export type Unit = keyof typeof UNIT_SECONDS;

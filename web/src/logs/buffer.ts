@@ -1,5 +1,5 @@
 // The end of a task's log, within a fixed size.
-import type { LogPiece } from "../api/types";
+import type { LogPiece } from "../api/types.ts";
 
 export const CHARACTERS_MAX = 100_000;
 export const PIECES_MAX = 1000;

@@ -1,8 +1,10 @@
 // Reads a log page by page. A stream would use up another of the browser's six connections.
-import type { LogPage } from "../api/types";
-import { appended, EMPTY_LOG, type Log } from "./buffer";
+import type { LogPage } from "../api/types.ts";
+import { appended, EMPTY_LOG, type Log } from "./buffer.ts";
 
 const REQUESTS_MAX = 16;
+
+type Load = (cursor?: string) => Promise<LogPage>;
 
 interface Position {
   log: Log;
@@ -16,8 +18,11 @@ export class LogReader {
   more = false;
   private at: Position = { log: EMPTY_LOG };
   private beforeHole: Position | undefined;
+  private readonly load: Load;
 
-  constructor(private readonly load: (cursor?: string) => Promise<LogPage>) {}
+  constructor(load: Load) {
+    this.load = load;
+  }
 
   /** A part whose manager was away is asked for again for as long as its place is on screen. */
   async read(): Promise<Log> {

@@ -1,5 +1,5 @@
 // Tells a standstill from a moment's lag or an election, by comparing one list of topics with the earlier ones.
-import type { Topic } from "../api/types";
+import type { Topic } from "../api/types.ts";
 
 const STILL_MS = 10_000;
 

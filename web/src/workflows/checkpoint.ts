@@ -1,5 +1,5 @@
 // Reads the steps that the Python and JavaScript packages save. Any worker may write anything into a checkpoint.
-import { parseExactly } from "../parts/json";
+import { parseExactly } from "../parts/json.ts";
 
 // The latest time that a Date can hold.
 const TIME_MAX = 8.64e15;
