@@ -1,6 +1,6 @@
 // How the page is bundled, and where `npm run dev` finds a cluster.
 import { defineConfig, type Plugin } from "vite";
-import { renderHelp } from "./help/render";
+import { renderHelp } from "./help/render.ts";
 
 const help: Plugin = {
   name: "help",

@@ -11,14 +11,15 @@ import { PATIENCE_MS } from "./cluster.ts";
 
 const daemons = spawn(String(process.env.BATON_DAEMONS), ["secured"], { stdio: ["pipe", "pipe", "inherit"] });
 const lines = createInterface(daemons.stdout)[Symbol.asyncIterator]();
-const { pages, key } = JSON.parse((await lines.next()).value) as { pages: [string, string]; key: string };
+const answer = async () => JSON.parse((await lines.next()).value ?? assert.fail("daemons.py has ended"));
+const { pages, key } = (await answer()) as { pages: [string, string]; key: string };
 // Chromium trusts only the keys of these managers.
 const browser = await launch(`--ignore-certificate-errors-spki-list=${key}`);
 
 /** Runs the program as admin, and returns what it has printed. */
 async function baton(...words: string[]): Promise<string> {
   daemons.stdin.write(`${JSON.stringify(words)}\n`);
-  return JSON.parse((await lines.next()).value);
+  return answer();
 }
 
 async function logIn(page: Page, secret: string): Promise<void> {

@@ -55,7 +55,7 @@ def check(scratch: Path) -> None:
     (scratch / "gateway").symlink_to(ROOT / "gateway")
     subprocess.run([need("npm"), "run", "--silent", "types"], cwd=scratch / "web", check=True)
     for folder in ("web", TESTS):
-        subprocess.run(["node_modules/.bin/tsc", "--project", folder], cwd=scratch, check=True)
+        subprocess.run(["node_modules/@typescript/native/bin/tsc", "--project", folder], cwd=scratch, check=True)
     subprocess.run(["../node_modules/.bin/biome", "ci", "--error-on-warnings", "--colors=off", "--config-path=.", ".",
                     scratch / TESTS], cwd=scratch / "web", check=True)
 

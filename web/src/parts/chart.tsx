@@ -72,7 +72,7 @@ function timesOf({ end, step, lastStep, done: { length } }: Past): number[] {
 
 export function Chart({ label, past, lines, small = false }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(null);
   const look = `${theme.value} ${language.value}`;
 
   useEffect(() => {

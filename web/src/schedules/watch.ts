@@ -10,7 +10,7 @@ const RUN_NAME = /^([^@]+)@\d{4}-\d\d-\d\dT[\d:.]+Z$/;
 
 /** Makes one request at a time. If the center searched only a part and found none, the next request goes on from there. */
 export function useOverdueSchedules() {
-  const cursor = useRef<string>();
+  const cursor = useRef<string>(undefined);
   async function load(): Promise<Schedule[]> {
     const { schedules, next } = await findSchedules({ overdue: "true" }, OVERDUE_MAX, 1, cursor.current);
     if (schedules.length === 0) cursor.current = next;
