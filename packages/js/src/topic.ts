@@ -39,7 +39,7 @@ export class Topic<Payload = unknown> {
     checkOptions(options, ["start", "match"]);
     const { start = "first", match = [] } = options;
     const patterns = [match].flat().map((pattern) => `&match=${segment(pattern)}`);
-    for (let place = `from=${segment(start instanceof Date ? start.toJSON() : String(start))}`; ; ) {
+    for (let place = `from=${segment(start instanceof Date ? start.toJSON() : String(start))}`; ;) {
       const page = await this.#ask<Page>("GET", `/events?${place}${patterns.join("")}`);
       yield* page.events.map(decodeEvent<Payload>);
       if (page.caughtUp) return;

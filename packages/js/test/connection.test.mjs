@@ -91,7 +91,7 @@ test("a sender leaves a manager without a center only for one that has it", { ..
   const stays = (await appWith(t, 2, answers({ centerAwayFor: 9 }))).declare("task");
   assert.equal((await stays.send()).id, (await stays.send()).id);
   const moves = (await appWith(t, 2, answers({}))).declare("task");
-  for (const ids = new Set(); ids.size < 2; ) ids.add((await moves.send()).id);
+  for (const ids = new Set(); ids.size < 2;) ids.add((await moves.send()).id);
 });
 
 test("a list that advances outlasts sendTimeout", slow, async (t) => {

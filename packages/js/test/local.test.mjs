@@ -34,9 +34,12 @@ test("the declarations accept good arguments and the README, and refuse bad argu
   const folder = mkdtempSync(`${root}/dist/types-`);
   t.after(() => rmSync(folder, { recursive: true }));
   writeFileSync(`${folder}/manual.mts`, manual);
-  const flags = "--noEmit --strict --exactOptionalPropertyTypes --skipLibCheck --module node16 --lib es2022".split(" ");
-  const compiled = node(["node_modules/typescript/bin/tsc", ...flags, "test/types.cts", `${folder}/manual.mts`]);
-  await compiled.catch((error) => assert.fail(error.stdout));
+  const flags = "--noEmit --strict --exactOptionalPropertyTypes --skipLibCheck --module node16 --lib es2022 --types node".split(" ");
+  // Many users have TypeScript 5. Both packages have a command tsc, so package.json also names the one it means by its path.
+  for (const compiler of [["node_modules/typescript/bin/tsc", "--ignoreConfig"], ["node_modules/typescript-5/bin/tsc"]]) {
+    const compiled = node([...compiler, ...flags, "test/types.cts", `${folder}/manual.mts`]);
+    await compiled.catch((error) => assert.fail(`${compiler[0]}: ${error.stdout}`));
+  }
 });
 
 test("durations and URLs work as people type them", () => {

@@ -55,7 +55,7 @@ export class Run<Result = unknown> {
   async signal(name: string, value: unknown = true): Promise<void> {
     const json = toStoredJson(value, "the signal's value", SIGNAL_BYTES_MAX);
     if (json === "null") throw invalid("a signal's value cannot be null, which is what job.wait() returns at its timeout");
-    for (let id: string | undefined = await this.#find(); ; ) {
+    for (let id: string | undefined = await this.#find(); ;) {
       try {
         return await this.#broker.signal(id, checkName(name), json);
       } catch (error) {

@@ -137,7 +137,7 @@ async function change(cluster: Cluster, method: "PUT" | "DELETE", name: string, 
 
 async function namesOf(cluster: Cluster, app: string): Promise<Set<string>> {
   const names = new Set<string>();
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const page = await cluster.ask<Page>({ method: "GET", path: `/schedules?app=${segment(app)}${cursor}` });
     for (const schedule of page.schedules) if (schedule.app === app) names.add(schedule.name);
     if (!page.next) return names;

@@ -80,7 +80,7 @@ export class Sender {
     for (const item of list) item.seq = producer.next++;
     let retries = new Retries(this.#cluster.settings);
     let repeat = false;
-    for (let open = list; ; ) {
+    for (let open = list; ;) {
       const manager = this.#cluster.current;
       const refused = await this.#tryList(open, producer, repeat, retries.patience());
       if (refused.size > 0) this.#cluster.leave(manager);

@@ -139,7 +139,7 @@ class ResponseReader {
   }
 
   *#chunks(): Generator<undefined, void> {
-    for (let size = -1; size !== 0; ) {
+    for (let size = -1; size !== 0;) {
       size = Number.parseInt(yield* this.#textUntil("\r\n"), 16);
       if (!(size >= 0)) throw new Error("the answer has a malformed chunk");
       yield* this.#bodyBytes(size);
