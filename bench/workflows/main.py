@@ -17,7 +17,7 @@ starts and eager activities. Like a step of Baton, an ordinary activity is saved
 saved together at the end of a workflow task, so a crash repeats all ten. The development server has one history shard, and
 does not show what a production cluster of Temporal can do.
 
-The data is in TMPDIR, which should be on a disk. Temporal needs micromamba, and Node.js 20.3 or later.
+The data is in TMPDIR, which should be on a disk. Temporal needs micromamba.
 """
 import argparse
 import contextlib
