@@ -218,7 +218,8 @@ inline const Need& need_of_rows(const QueueChange& change) {
 
 template <class Settings>
 const Need& need_of_settings(const Settings& settings) {
-  const Need& need = need_of_rows(from_wire<QueueChange>(settings));
+  const auto change = from_wire<QueueChange>(settings);
+  const Need& need = need_of_rows(change);
   // An older daemon needs a rate per second as max_rate, and can then ignore the count.
   const bool has_exact_rate = settings.max_rate_per_fair_key() != 0 ||
                               millis_from_wire(settings.max_rate_period_ms()) > kRatePeriodMin ||
