@@ -1,9 +1,10 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # The next release's version, so that a build between releases is newer than the last one.
 project(baton VERSION 0.5.0 DESCRIPTION "A distributed task broker" LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 include(BatonOptions)
+include(BatonStandardLibrary)
 include(BatonDependencies)
 include(BatonShellFiles)
 include(BatonSystemUpgrades)

@@ -40,7 +40,11 @@ set(BATON_STANDARD_HEADERS <algorithm> <array> <charconv> <chrono> <cmath> <cstd
 set(BATON_PROTOCOL_HEADERS ${BATON_STANDARD_HEADERS} <proto/broker.pb.h> <proto/center.pb.h> <proto/peer.pb.h>
   <proto/events.pb.h> <proto/exchanges.pb.h> <proto/replica.pb.h> <proto/topics.pb.h>)
 set(server_targets baton_access baton_raft baton_log baton_center_storage baton_center_service baton_manager_service
-  baton_http baton_amqp baton_node baton_backup baton_exec baton_agent)
+  baton_http baton_amqp)
+set(standard_targets baton_storage baton_center_core baton_manager_core baton_manager_storage baton_amqp_wire baton_fence)
+# Those of baton_optimise_lightly().
+set(light_server_targets baton_node baton_backup baton_exec baton_agent)
+set(light_standard_targets baton_history baton_schedule)
 set(client_targets baton_net baton_client)
 
 if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
@@ -49,7 +53,7 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
     <common/net/channel.h> <common/net/server.h>)
   set(storage_headers <common/storage/log/batch_log.h> <common/storage/segments/store.h>)
   # A Debug build does not optimise these, so there they cannot share the headers of optimised targets.
-  list(APPEND server_targets baton_restore baton_archive baton_outbox baton_push)
+  list(APPEND light_server_targets baton_restore baton_archive baton_outbox baton_push)
   list(APPEND client_targets baton_commands_hot)
   # An exception in the daemons ends the process, so code that would clean up after one never runs. This flag leaves out
   # that code, and also every catch block; scripts/lint/check_purity.py makes sure that these targets have none.
@@ -58,14 +62,23 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL Debug)
   endif()
 endif()
 
+# Clang refuses headers that were precompiled at another level of optimisation.
+if(CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo)
+  baton_share_headers(baton_light_headers OPTIONS -O1 ${no_cleanup}
+    HEADERS ${BATON_PROTOCOL_HEADERS} ${storage_headers}
+    LIBRARIES baton::proto
+    FOR ${light_server_targets} ${light_standard_targets})
+else()
+  list(APPEND server_targets ${light_server_targets})
+  list(APPEND standard_targets ${light_standard_targets})
+endif()
 baton_share_headers(baton_flag_headers OPTIONS -O0
   HEADERS ${BATON_STANDARD_HEADERS} <CLI/CLI.hpp> <nlohmann/json.hpp> <proto/broker.pb.h> <proto/center.pb.h>
   LIBRARIES baton::proto CLI11::CLI11 nlohmann_json::nlohmann_json
   FOR baton_agent_host baton_cert baton_daemon baton_commands baton baton_center baton_manager)
 baton_share_headers(baton_standard_headers OPTIONS ${no_cleanup}
   HEADERS ${BATON_STANDARD_HEADERS}
-  FOR baton_history baton_storage baton_center_core baton_manager_core baton_manager_storage baton_amqp_wire baton_fence
-      baton_schedule)
+  FOR ${standard_targets})
 baton_share_headers(baton_protobuf_headers OPTIONS ${no_cleanup}
   HEADERS <google/protobuf/descriptor.h> <google/protobuf/extension_set.h> <google/protobuf/map_field_inl.h>
           <google/protobuf/message.h> <google/protobuf/wire_format.h>

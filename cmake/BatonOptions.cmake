@@ -1,5 +1,5 @@
 # The language level, sanitizers and warnings for all targets.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # Baton has none, and the scanner is a further package.
@@ -31,9 +31,9 @@ if(BATON_SANITIZE)
   add_compile_options(-fsanitize=${BATON_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${BATON_SANITIZE})
 endif()
-find_program(BATON_LLD ld.lld-19)
+find_program(BATON_LLD ld.lld-22)
 if(CMAKE_CXX_COMPILER_ID MATCHES "Clang" AND BATON_LLD)
-  add_link_options(-fuse-ld=lld-19)
+  add_link_options(-fuse-ld=lld-22)
 endif()
 add_compile_definitions(BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
 

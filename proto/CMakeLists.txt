@@ -1,15 +1,8 @@
-# protoc by hand: protobuf_generate() of CMake 3.25 drops the proto/ folder from the output paths.
 set(generated "${PROJECT_BINARY_DIR}/generated")
 file(MAKE_DIRECTORY "${generated}")
-foreach(name error broker center events topics exchanges peer replica storage backup)
-  add_custom_command(
-    OUTPUT "${generated}/proto/${name}.pb.cc" "${generated}/proto/${name}.pb.h"
-    COMMAND protobuf::protoc --cpp_out "${generated}" -I "${PROJECT_SOURCE_DIR}" "proto/${name}.proto"
-    WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}"
-    DEPENDS error.proto broker.proto center.proto events.proto ${name}.proto
-    VERBATIM)
-  list(APPEND sources "${generated}/proto/${name}.pb.cc")
-endforeach()
+set(imported error.proto broker.proto center.proto events.proto)
+protobuf_generate(OUT_VAR sources PROTOS ${imported} topics.proto exchanges.proto peer.proto replica.proto storage.proto backup.proto
+  DEPENDENCIES ${imported} IMPORT_DIRS "${PROJECT_SOURCE_DIR}" PROTOC_OUT_DIR "${generated}")
 add_library(baton_proto STATIC ${sources})
 add_library(baton::proto ALIAS baton_proto)
 target_link_libraries(baton_proto PUBLIC protobuf::libprotobuf)

@@ -35,12 +35,12 @@ done
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 # shellcheck source=scripts/lib/packages.sh
 source scripts/lib/packages.sh
+# shellcheck source=scripts/lib/release.sh
+source scripts/lib/release.sh
 # shellcheck source=scripts/lib/bundle.sh
 source scripts/lib/bundle.sh
 install_packages "$kind"
 if [[ -z "$build" ]]; then
-  # shellcheck source=scripts/lib/release.sh
-  source scripts/lib/release.sh
   build_release baton_product
   build="$PWD/build/release"
 fi

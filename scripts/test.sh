@@ -8,5 +8,6 @@
 # Exits with 1 if a test failed. With arguments, it does the same as scripts/dev test.
 source "$(dirname "$0")/lib/start.sh"
 [[ $# == 0 ]] || exec scripts/dev test "$@"
+install_toolchain
 install_packages build build-tests smoke wheel
 exec_python scripts.suites.smoke

@@ -4,7 +4,7 @@
 #   cmake -DSOURCE=web -DWORK=FOLDER -DOUTPUT=page_files.cc -P build_page.cmake
 #
 # npm runs on a copy in WORK, so SOURCE is only read. WORK/dist exists if, and only if, the page was built.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Runs npm in WORK. If that fails, shows its words and sets `missing` to `meaning`.
 function(run_npm meaning)
@@ -21,6 +21,12 @@ function(build_page)
   find_program(NPM npm)
   if(NOT NPM)
     set(missing "npm was not found")
+    return(PROPAGATE missing)
+  endif()
+
+  execute_process(COMMAND node --print process.versions.node OUTPUT_VARIABLE version ERROR_QUIET)
+  if(NOT version VERSION_GREATER_EQUAL 26)
+    set(missing "Node.js 26 or later was not found")
     return(PROPAGATE missing)
   endif()
 

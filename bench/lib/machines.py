@@ -14,7 +14,7 @@ SOURCES = ROOT / "bench/preload"
 def compiled(name: str, folder: Path, *flags: str) -> Path:
     if (folder / name).exists():
         return folder / name
-    done = subprocess.run(["clang-19", "-O2", *flags, SOURCES / f"{name}.c", "-o", folder / name], capture_output=True, text=True,
+    done = subprocess.run(["gcc", "-std=gnu23", "-O2", *flags, SOURCES / f"{name}.c", "-o", folder / name], capture_output=True, text=True,
                           check=False)
     if done.returncode:
         raise BenchError(f"{name}.c does not compile:\n{done.stderr}")

@@ -104,7 +104,7 @@ if(TARGET baton::center_service AND TARGET baton::manager_service)
   baton_never_optimise(baton)
   baton_link_first(baton ${common_libraries} ${center_libraries} ${manager_libraries}
     agent archive backup commands_hot exec history push restore)
-  install(TARGETS baton RUNTIME)
+  baton_install_program(baton)
   baton_shell_files(baton)
 endif()
 baton_compile_alone(fsck.cc)

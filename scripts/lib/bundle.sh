@@ -11,12 +11,13 @@ libraries_of() {
 }
 
 # copy_libraries FOLDER LIBRARY...: copies them into FOLDER/lib, and their licenses and Baton's into FOLDER/licenses.
+# Baton's file also covers GCC's libraries, which may belong to no package.
 copy_libraries() {
   local library package patterns=()
   mkdir -p "$1"/{lib,licenses}
   cp -L "${@:2}" "$1/lib/"
   for library in "${@:2}"; do patterns+=("*/$(basename "$(realpath "$library")")"); done
-  for package in $(dpkg -S "${patterns[@]}" | sed '/^diversion /d; s/[:,].*//' | sort -u); do
+  for package in $(dpkg -S "${patterns[@]}" 2>/dev/null | sed '/^diversion /d; s/[:,].*//' | sort -u); do
     cp "/usr/share/doc/$package/copyright" "$1/licenses/$package" || true # A slim system has dropped some.
   done
   cp "$baton_copyright" "$1/licenses/baton"

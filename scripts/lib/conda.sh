@@ -18,7 +18,7 @@ install_amqp_reference() {
   install_from_conda amqp-reference pytest rabbitmq-server=4.2 celery=5.6 pika pytest{,-timeout,-xdist}
 }
 
-# The client packages are tested on the current Node.js LTS and the newest Python, and on the Node.js that Debian 12 has.
+# The client packages are tested on the current Node.js LTS and the newest Python, and on the oldest Node.js that they support.
 install_client_runtimes() {
   install_from_conda newest-runtimes pytest nodejs=26 python=3.15 opentelemetry-sdk pytest{,-timeout,-xdist}
   install_from_conda oldest-node node nodejs=18.20

@@ -41,7 +41,10 @@ build_programs_of() (
   fi
   # shellcheck source=scripts/lib/packages.sh
   source scripts/lib/packages.sh
-  install_packages build run
+  # shellcheck source=scripts/lib/toolchain.sh
+  source scripts/lib/toolchain.sh
+  install_toolchain
+  install_packages build old-releases run
   echo "Building Baton $1 once, into $programs" >&2
   tree="$(mktemp -d "${programs%/*}/build.XXXXXX")"
   trap 'rm -rf "$tree"' EXIT

@@ -240,13 +240,3 @@ install_servers() (
   trap disable_new EXIT
   (install_packages "$@")
 )
-
-# Installs the tools that build the page. Checks for commands, not packages, because Debian's
-# packages conflict with a Node.js from another source.
-install_node() {
-  local purposes=() program
-  for program in node npm; do
-    command -v "$program" >/dev/null || purposes+=("$program")
-  done
-  [[ ${#purposes[@]} == 0 ]] || install_packages "${purposes[@]}"
-}

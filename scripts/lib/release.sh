@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The current folder is the root of the tree.
+source "$(dirname "${BASH_SOURCE[0]}")/toolchain.sh"
 
 # build_release TARGET...: installs what a build needs, and builds these of preset release. The tests are configured
 # only for a target other than baton_product. A tree that has had them keeps them, so that nothing is compiled twice.
@@ -11,19 +12,13 @@ build_release() {
     tests=ON more=(build-tests)
     mkdir -p build/release && touch build/release/with-tests
   fi
-  install_packages build run "${more[@]}" || return
+  install_toolchain && install_packages build run "${more[@]}" || return
+  install_node || echo "Going on without Node.js: everything works but the page." >&2
   said="$(cmake --preset release -DBUILD_TESTING=$tests 2>&1)" || {
     echo "$said" >&2
     echo 'error: CMake cannot configure the build, for the reason above. Read on under "Other systems" in docs/guides/install.md.' >&2
     return 1
   }
-  # Debian's npm is hundreds of packages, which apt unpacks on one core. The other cores can compile meanwhile, and the
-  # build below reports any error of theirs.
-  command -v npm >/dev/null ||
-    scripts/lib/build.py build/release baton_proto baton_base baton_{standard,flag,server,protocol}_headers >/dev/null 2>&1 &
-  local compiling=$!
-  install_node || echo "Going on without npm: everything works but the page." >&2
-  wait $compiling || true
   scripts/lib/build.py build/release "$@"
 }
 

@@ -26,7 +26,7 @@ RULES = {
     "printing": (
         r"\b(?:v?[fd]?printf|f?puts|fwrite|perror)\(|std::c(?:out|err|log)\b",
         r"common/base/(?:messages|status)\.|programs/baton/kit/output\.|agent/executors/compute_program\.|client/example/"),
-    # g++ 12 miscompiles them (docs/internals/decisions.md).
+    # Each co_await would hide a point at which a process can crash (docs/internals/decisions.md).
     "a coroutine": (
         r"\bco_(?:await|return|yield)\b",
         r"no file$"),

@@ -15,7 +15,7 @@ SKIPPED = 77
 SHELL_SCRIPT = re.compile(rb"#!.*\b(?:ba)?sh\b")
 # Use Debian's versions, since findings differ between versions.
 TOOLS = {
-    "c++": ["clang-format-19", "--dry-run", "--Werror", "--ferror-limit=1"],
+    "c++": ["clang-format-22", "--dry-run", "--Werror", "--ferror-limit=1"],
     "python": ["/usr/bin/flake8", "--jobs=1"],
     "types": ["/usr/bin/mypy", "--no-error-summary", "--explicit-package-bases", "--follow-imports=silent"],
     "strict types": ["/usr/bin/mypy", "--no-error-summary", "--strict"],

@@ -27,8 +27,8 @@ from scripts.lint.tidy_units import Source, all_reached, carrier_of, changed_sin
 HERE = Path(__file__).resolve().parent
 SKIPPED = 77
 RELEASE = RELEASES[-1].commit
-TIDY, COMPILER, CLANG_HEADERS = "clang-tidy-19", "clang++-19", Path("/usr/lib/llvm-19/include")
-PLUGIN = Source(HERE / "tidy_scope.cc", ("-std=c++20", f"-isystem{CLANG_HEADERS}"))
+TIDY, COMPILER, CLANG_HEADERS = "clang-tidy-22", "clang++-22", Path("/usr/lib/llvm-22/include")
+PLUGIN = Source(HERE / "tidy_scope.cc", ("-std=c++23", f"-isystem{CLANG_HEADERS}"))
 # Code that was written against a release is kept as it was.
 FROZEN = "tests/integration/releases/"
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "baton/tidy"
@@ -179,7 +179,7 @@ def main() -> int:
         if not file.is_file():
             parser.error(f"{file} is not a file")
     if not (shutil.which(TIDY) and shutil.which(COMPILER) and (CLANG_HEADERS / "clang").is_dir() and (CLANG_HEADERS / "llvm").is_dir()):
-        print(f"skipped: needs {TIDY}, {COMPILER}, libclang-19-dev and llvm-19-dev")
+        print(f"skipped: needs {TIDY}, {COMPILER}, libclang-22-dev and llvm-22-dev")
         return SKIPPED
     if options.files:
         wanted = {file.resolve(): whole(file.read_bytes()) for file in options.files}

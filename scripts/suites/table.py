@@ -239,7 +239,7 @@ TOOLS_AND_SYSTEMS = [
                 Build("CXX=g++ cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel $(nproc)", 45),
                 python=f"BATON_BIN=build/gcc/bin {PYTHON}"),
     Suite("arm64", 1, "The product compiles for arm64.",
-          [Check("cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
+          [Check("install_toolchain && cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],
           [NODE], "build arm64", f"common {CMAKE}", compile_minutes=8),
     *(Suite(f"debian-{version}", 6, f"Both commands of the README on a bare Debian {version}.",
             [Check(f"SUITE={codename} scripts/dev fresh {user} 'scripts/run.sh && scripts/test.sh'")],

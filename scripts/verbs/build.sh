@@ -3,6 +3,7 @@
 #
 #   scripts/dev build [TARGET...]
 
+install_toolchain
 install_packages build build-tests sanitizers
 install_node
 cmake --preset ci --log-level=WARNING

@@ -13,7 +13,7 @@ root="$PWD"
 out="$(cd "$CALLED_IN" && realpath -m "${1:-$root/build/packages}")"
 mkdir -p "$out"
 install_packages wheel
-install_node
+command -v npm >/dev/null || install_node # The package also builds with an older Node.js.
 
 copy="$(mktemp -d)"
 trap 'rm -rf "$copy"' EXIT

@@ -1,4 +1,4 @@
 # shellcheck shell=bash
 # Formats every C++ file that git knows.
 
-git ls-files '*.h' '*.cc' | xargs clang-format-19 -i
+git ls-files '*.h' '*.cc' | xargs clang-format-22 -i

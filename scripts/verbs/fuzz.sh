@@ -37,6 +37,7 @@ fi
 seconds="$2"
 
 if [[ $step != run ]]; then
+  install_toolchain
   install_packages build build-tests sanitizers
   cmake --preset fuzz --log-level=WARNING
   scripts/lib/build.py build/fuzz "${targets[@]/#/fuzz_}"

@@ -34,12 +34,15 @@ build_library() (
     mv -T source "$cache/source"
   fi
   find "$cache/source/src" -name '*.c' ! -name 'uv*' ! -name fixture.c -print0 |
-    xargs -0 clang-19 -c -std=c11 -D_GNU_SOURCE -DV0_ENABLED -O1 -g -fPIC -fsanitize=address -fno-omit-frame-pointer
+    xargs -0 clang-22 -c -std=c11 -D_GNU_SOURCE -DV0_ENABLED -O1 -g -fPIC -fsanitize=address -fno-omit-frame-pointer
   ar rcs libraft.a ./*.o
   mv libraft.a "$library"
 )
 
-[[ $step == --no-build ]] || install_packages build build-tests sanitizers
+if [[ $step != --no-build ]]; then
+  install_toolchain
+  install_packages build build-tests sanitizers
+fi
 version="$(dpkg-query -W -f '${source:Version}' libraft-dev)"
 cache="${XDG_CACHE_HOME:-$HOME/.cache}/baton/raft/$version"
 library="$cache/libraft.a"

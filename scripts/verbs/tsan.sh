@@ -23,12 +23,13 @@ build_leveldb() (
   [[ -d db ]] || download_source leveldb "$version" >&2
   tar -xf leveldb_*.orig.tar.* --strip-components=1
   find db table util helpers -name '*.cc' ! -name '*test*' ! -name '*windows*' ! -name leveldbutil.cc -print0 |
-    xargs -0 -n 4 -P "$(nproc)" clang++-19 -c -O1 -g1 -fPIC -fsanitize=thread -I. -DNDEBUG -DLEVELDB_PLATFORM_POSIX \
+    xargs -0 -n 4 -P "$(nproc)" clang++-22 -c -O1 -g1 -fPIC -fsanitize=thread -I. -DNDEBUG -DLEVELDB_PLATFORM_POSIX \
       -DHAVE_FDATASYNC -DHAVE_O_CLOEXEC -DHAVE_SNAPPY
-  clang++-19 -shared ./*.o -lsnappy -o linked
+  clang++-22 -shared ./*.o -lsnappy -o linked
   mv linked libleveldb.so
 )
 
+install_toolchain
 install_packages build build-tests sanitizers
 install_node
 build_leveldb

@@ -1,9 +1,10 @@
 """Installs the client library and finds it from a separate CMake project, as a user would."""
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
 
-GCC = Path("/usr/bin/g++")
+GCC = Path(shutil.which("g++-16") or shutil.which("g++") or "/usr/bin/g++")
 
 
 def run(*command: object, timeout: float = 240, **options: Any) -> str:

@@ -1,6 +1,11 @@
 // Includes Catch2, in version 2 (Debian 12) or 3 (Debian 13). The tests use the names of version 2.
 #pragma once
 
+// Catch's macros use __COUNTER__, which clang reports where they are expanded.
+#ifdef __clang__
+#pragma clang diagnostic ignored "-Wc2y-extensions"
+#endif
+
 #if __has_include(<catch2/catch_test_macros.hpp>)
 
 #include <string>

@@ -95,7 +95,7 @@ Result<ClusterPlan> ClusterPlan::parse(std::string_view text) {
     BATON_RETURN_IF_ERROR(kind == "also"      ? plan.add_common_host(value)
                           : kind == "center"  ? plan.add_daemon(kCenter, value)
                           : kind == "manager" ? plan.add_daemon(kManager, value)
-                          : kind == "user"    ? plan.add_user(value)
+                          : kind == "user" ? plan.add_user(value)
                                            : wrong(kind, "is not center, manager, user or also"));
   }
   return plan;

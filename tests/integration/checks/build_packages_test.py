@@ -1,7 +1,8 @@
 """The product's build uses no library, header or program that the packages of [build] do not bring.
 
 The tree in which the product was built tells which headers the sources include.
-All else comes from configuring preset release, as scripts/run.sh does. npm is left out, since the build goes on without it.
+All else comes from configuring preset release, as scripts/run.sh does. GCC, CMake and Node.js are left out, since
+scripts/lib/toolchain.sh provides them.
 """
 import os
 import re
@@ -12,7 +13,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.paths import BUILD, ROOT
+from tests.harness.installed import GCC
+from tests.harness.paths import BUILD, ROOT, build_setting
 
 PATH = "/usr/bin:/bin"
 # CMake takes LLVM's tools where they are installed, and otherwise binutils'. It also does without the others.
@@ -45,21 +47,24 @@ def with_dependencies(wanted):
 
 
 def files_used(build):
-    output_of("cmake", "--preset", "release", "-B", build, "-DBATON_CCACHE=OFF", "-DBATON_PACKAGE_DATABASE=")
+    cmake = Path(build_setting("CMAKE_COMMAND"))
+    output_of(cmake, "--preset", "release", "-B", build, "-DBATON_CCACHE=OFF", "-DBATON_PACKAGE_DATABASE=", f"-DBATON_GCC={GCC}")
     found = re.findall(r"^(\w+):(?:FILE)?PATH=(/.*)", (build / "CMakeCache.txt").read_text(), re.MULTILINE)
     files = {path for name, path in found if not name.startswith("CMAKE_INSTALL_")}
     commands = output_of("ninja", "-C", build, "-t", "commands", "baton_product")
     files.update(re.findall(r"(?<= )/[^\s\"]+", commands + (build / "build.ninja").read_text()))
     files.update(shutil.which(name, path=PATH) or "" for name in set(re.findall(r"(?m)(?:^|&& )(\S+)", commands)))
     for name in set(re.findall(r" -l(\S+)", commands)):
-        files.update(output_of("clang++-19", f"-print-file-name=lib{name}.{kind}").strip() for kind in ("so", "a"))
+        files.update(output_of("clang++-22", f"-print-file-name=lib{name}.{kind}").strip() for kind in ("so", "a"))
     # Ninja lists only the objects that this tree has too, so none of the tests.
     shutil.copy(BUILD / ".ninja_deps", build)
     files.update(re.findall(r"(?m)^    (/.*)(?<!ignorelist\.txt)$", output_of("ninja", "-C", build, "-t", "deps")))
     files -= {path for name, path in found if OPTIONAL.fullmatch(name)}
     # A link such as libfoo.so is in another package than the file that it points to, so only its folder is resolved.
     paths = {Path(file).parent.resolve() / Path(file).name for file in files if file.startswith("/") and os.path.exists(file)}
-    return {path for path in paths if not any(path.is_relative_to(own) for own in (ROOT, BUILD.resolve(), build))}
+    tools = (GCC, Path(output_of(GCC, "-print-libgcc-file-name").strip()).resolve().parent, Path(build_setting("CMAKE_ROOT")),
+             *(cmake.with_name(name) for name in ("cmake", "ccmake", "cpack", "ctest")))
+    return {path for path in paths if not any(path.is_relative_to(own) for own in (ROOT, BUILD.resolve(), build, *tools))}
 
 
 @pytest.fixture(scope="module")

@@ -9,7 +9,7 @@ import pytest
 from tests.harness.paths import ROOT
 
 FILES = {
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 include(cmake/BatonOptions.cmake)
 add_executable(small part/main.cc part/name.cc)
@@ -29,7 +29,7 @@ def built(tree, *options):
     (tree / "part").mkdir()
     for name, text in FILES.items():
         (tree / name).write_text(text)
-    run_in(tree, "cmake", "-G", "Ninja", "-B", "build/ci", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_UNITY_BUILD=ON", *options)
+    run_in(tree, "cmake", "-G", "Ninja", "-B", "build/ci", "-DCMAKE_CXX_COMPILER=clang++-22", "-DCMAKE_UNITY_BUILD=ON", *options)
     run_in(tree, "ninja", "-C", "build/ci")
     return tree
 

@@ -26,7 +26,7 @@ def configure(header):
     with tempfile.TemporaryDirectory(prefix="baton_dependencies_") as folder:
         Path(folder, "raft.h").write_text(header)
         Path(folder, "CMakeLists.txt").write_text(
-            f'cmake_minimum_required(VERSION 3.25)\nproject(small NONE)\ninclude("{ROOT}/cmake/BatonRaft.cmake")\n')
+            f'cmake_minimum_required(VERSION 4.4)\nproject(small NONE)\ninclude("{ROOT}/cmake/BatonRaft.cmake")\n')
         return subprocess.run(["cmake", "-S", folder, "-B", f"{folder}/build", "-G", "Ninja", f"-DBATON_RAFT_INCLUDE={folder}",
                                f"-DBATON_RAFT_LIBRARY={build_setting('BATON_RAFT_LIBRARY')}"],
                               capture_output=True, text=True, check=False)

@@ -16,7 +16,7 @@ def fake(name, *commands, minutes=1, **more):
 SUITES = [{}]
 SMOKE, ALWAYS_IN_CI = SUITES[0], SUITES[1:2]
 """
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 file(WRITE "${CMAKE_BINARY_DIR}/compile_commands.json" "[]")

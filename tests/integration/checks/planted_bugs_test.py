@@ -122,5 +122,5 @@ def test_a_program_finds_a_bug_only_if_it_passes_without_it(tree):
 @pytest.mark.parametrize("launcher", ["", "env LD_PRELOAD=/lib/libmimalloc.so.2",
                                       "env CCACHE_IGNOREOPTIONS=-Xclang bash relative_unit.sh /tree /usr/bin/ccache"])
 def test_the_compiler_is_found_behind_each_of_our_launchers(launcher):
-    unit = Unit(f"{launcher} /usr/bin/clang++-19 -I/tree -O2 -MD -MT a.o -MF a.o.d -o a.o -c /tree/a.cc")
-    assert (unit.compiler, unit.options) == ("/usr/bin/clang++-19", ["-I/tree", "-O2"])
+    unit = Unit(f"{launcher} /usr/bin/clang++-22 -I/tree -O2 -MD -MT a.o -MF a.o.d -o a.o -c /tree/a.cc")
+    assert (unit.compiler, unit.options) == ("/usr/bin/clang++-22", ["-I/tree", "-O2"])

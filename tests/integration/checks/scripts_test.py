@@ -96,8 +96,8 @@ def test_sections_do_not_mix(machine):
     build = machine.shell("packages_for build").stdout.split()
     test = machine.shell("packages_for test").stdout.split()
     assert run == ["python3"]
-    assert "clang-19" in build
-    assert "clang-19" not in test
+    assert "clang-22" in build
+    assert "clang-22" not in test
     assert "chromium" in test
     assert "chromium" not in build
 
@@ -108,11 +108,13 @@ def test_every_script_that_configures_installs_what_a_build_needs_first(machine)
     for path in scripts:
         before, after = path.read_text().split("cmake --preset ", 1)
         assert ("install_packages build" if after.startswith("release") else "install_packages build build-tests") in before, path
+        assert "install_toolchain" in before, path
 
 
 @pytest.mark.parametrize("targets, tests", [("baton_product", "OFF"), ("baton_product baton_sim", "ON")])
 def test_a_release_build_configures_the_tests_only_for_a_test_program(machine, targets, tests):
     done = machine.shell(f"""cd {machine.bin}; source {SCRIPTS}/lib/release.sh; source() {{ :; }}; scripts/lib/build.py() {{ :; }}
+                          install_toolchain() {{ :; }}; install_node() {{ :; }}
                           cmake() {{ echo "$*" >>"$CALLS"; }}; build_release {targets}""")
     assert done.returncode == 0, done.stderr
     assert f"-DBUILD_TESTING={tests}" in machine.calls.read_text()
@@ -179,18 +181,12 @@ def test_a_policy_that_was_there_before_stays(machine):
     assert "exit 102" in machine.policy.read_text()
 
 
-@pytest.mark.parametrize("there, wanted", [("node npm", []), ("node", ["npm"]), ("", ["nodejs", "npm"])])
-def test_node_and_npm_are_installed_only_where_the_command_is_missing(machine, there, wanted):
-    done = machine.shell(f'command() {{ [[ " apt-get sudo {there} " == *" $2 "* ]]; }}; install_node')
-    assert done.returncode == 0, done.stderr
-    assert sorted({"nodejs", "npm"} & set(machine.calls.read_text().split())) == wanted
-
-
-def test_a_release_build_goes_on_when_npm_cannot_be_installed(machine):
+def test_a_release_build_goes_on_when_node_cannot_be_installed(machine):
     done = machine.shell(f"""cd {SCRIPTS.parent}; source scripts/lib/release.sh
                           source() {{ :; }}; cmake() {{ :; }}; scripts/lib/build.py() {{ echo built; }}
-                          command() {{ [[ "$2" != npm ]]; }}; build_release baton_product""",
-                         installed=" ".join(machine.shell("packages_for build build-tests run").stdout.split()), apt_status=100)
+                          install_toolchain() {{ :; }}; node() {{ echo v18.20.4; }}; micromamba() {{ false; }}
+                          build_release baton_product""",
+                         installed=" ".join(machine.shell("packages_for build build-tests run").stdout.split()))
     assert (done.returncode, done.stdout) == (0, "built\n"), done.stderr
     assert "everything works but the page" in done.stderr
 
@@ -257,9 +253,9 @@ def test_boost_is_installed_under_the_name_that_the_system_has(machine, unknown,
 
 
 def test_all_that_a_system_lacks_is_named_before_anything_is_installed(machine):
-    done = machine.shell("install_packages build", unknown="clang-19 amqp-specs")
+    done = machine.shell("install_packages build", unknown="clang-22 amqp-specs")
     assert done.returncode == 1
-    assert re.search(r":\n  amqp-specs\n  clang-19\n.*docs/guides/install.md", done.stderr)
+    assert re.search(r":\n  amqp-specs\n  clang-22\n.*docs/guides/install.md", done.stderr)
     assert "install" not in machine.calls.read_text()
 
 

@@ -59,7 +59,7 @@ def test_the_quick_tests_install_no_heavy_tool():
     script = f"source scripts/lib/packages.sh; packages_for build build-tests {SMOKE.packages}"
     packages = subprocess.check_output(["bash", "-c", script], cwd=ROOT, text=True).split()
     assert "python3-pytest" in packages
-    assert not {"chromium", "php-cli", "prometheus", "postgresql", "clang-tidy-19", "mypy", "libclang-rt-19-dev"} & set(packages)
+    assert not {"chromium", "php-cli", "prometheus", "postgresql", "clang-tidy-22", "mypy", "libclang-rt-22-dev"} & set(packages)
 
 
 def test_the_campaign_knows_the_parts_of_earlier_releases():

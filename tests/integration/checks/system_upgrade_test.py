@@ -5,7 +5,7 @@ import sys
 
 from tests.harness.paths import ROOT
 
-PROJECT = f"""cmake_minimum_required(VERSION 3.25)
+PROJECT = f"""cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 include("{ROOT}/cmake/BatonSystemUpgrades.cmake")
 foreach(name plain precompiled)
@@ -34,7 +34,7 @@ def test_what_included_an_upgraded_header_is_rebuilt_and_nothing_else(tmp_path):
     (tmp_path / "tree/main.cc").write_text(
         '#include <library.h>\nextern "C" int puts(const char*);\nint main() { puts(VERSION); }\n')
     install(tmp_path, 1000)
-    run_here(tmp_path, "cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_CXX_COMPILER=clang++-19",
+    run_here(tmp_path, "cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_CXX_COMPILER=clang++-22",
              f"-DCMAKE_CXX_FLAGS=-isystem {tmp_path}",
              f"-DPython3_EXECUTABLE={sys.executable}", f"-DBATON_PACKAGE_DATABASE={tmp_path}/status")
     run_here(tmp_path, "ninja", "-C", "build")

@@ -13,8 +13,8 @@ import pytest
 from scripts.lib.releases import RELEASES
 from tests.harness.paths import ROOT
 
-pytestmark = pytest.mark.skipif(not shutil.which("clang-tidy-19") or not Path("/usr/lib/llvm-19/include/clang").is_dir(),
-                                reason="needs clang-tidy-19 and libclang-19-dev")
+pytestmark = pytest.mark.skipif(not shutil.which("clang-tidy-22") or not Path("/usr/lib/llvm-22/include/clang").is_dir(),
+                                reason="needs clang-tidy-22 and libclang-22-dev")
 OLD = '#include "a.h"\n#include "b.h"\n\nclass old_mistake {};\nclass One {};\nclass Two {};\n'
 
 
@@ -41,7 +41,7 @@ class Tree:
         """As a unity build with a precompiled header that has not been built."""
         self.write("build/Unity/unity_0_cxx.cxx", "".join(f'#include "{self.root / name}"\n' for name in sources))
         unit = self.root / "build/Unity/unity_0_cxx.cxx"
-        command = f"clang++ -I{self.root} -isystem {self.folder} {flags} -std=c++20 -Xclang -include-pch -Xclang no.pch -c {unit}"
+        command = f"clang++ -I{self.root} -isystem {self.folder} {flags} -std=c++23 -Xclang -include-pch -Xclang no.pch -c {unit}"
         self.write("build/compile_commands.json", json.dumps([{"directory": str(unit.parents[1]), "file": str(unit), "command": command}]))
 
     def git(self, *arguments):
@@ -178,8 +178,8 @@ def test_neither_a_finding_nor_a_pass_of_other_lines_is_taken_from_the_cache(tre
 
 
 def test_a_file_that_changes_during_the_run_does_not_pass(tree):
-    real, old = shutil.which("clang-tidy-19"), tree.root / "old.cc"
-    editor = tree.folder / "clang-tidy-19"
+    real, old = shutil.which("clang-tidy-22"), tree.root / "old.cc"
+    editor = tree.folder / "clang-tidy-22"
     editor.write_text(f'#!/bin/sh\n[ "$1" = --version ] || sed -i s/old_mistake/Mended/ {old}\nexec {real} "$@"\n')
     shutil.copystat(real, editor)  # with another time, the plugin would be built again
     with mock.patch.dict(os.environ, PATH=f"{tree.folder}:{os.environ['PATH']}"):

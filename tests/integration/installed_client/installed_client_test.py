@@ -31,7 +31,7 @@ def check_example(cluster, folder, compiler):
 
 def test_the_example_works_with_clang(cluster, tmp_path):
     compiler = build_setting("CMAKE_CXX_COMPILER")
-    check_example(cluster, tmp_path, compiler if "clang" in compiler else "clang++-19")
+    check_example(cluster, tmp_path, compiler if "clang" in compiler else "clang++-22")
 
 
 def test_the_example_works_with_gcc(cluster, tmp_path):

@@ -1,4 +1,4 @@
-"""Each installed header of the client library compiles alone with Debian's g++, from the installed folder only,
+"""Each installed header of the client library compiles alone as C++20, from the installed folder only,
 and reaches nothing but the standard library."""
 import subprocess
 

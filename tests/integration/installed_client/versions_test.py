@@ -8,7 +8,7 @@ from tests.harness.paths import BUILD, build_setting
 HERE = Path(__file__).resolve().parent
 
 # Each folder of a project has imported targets of its own, as each program has.
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(programs LANGUAGES CXX)
 add_subdirectory(earlier)
 add_subdirectory(unstated)

@@ -8,7 +8,7 @@ from tests.harness.paths import ROOT, build_setting
 from tests.integration.package import scratch_root
 
 WORDS = ["baton", "broker"]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(stranger LANGUAGES CXX)
 include(FetchContent)
 FetchContent_Declare(baton GIT_REPOSITORY "{url}" GIT_TAG main)

@@ -8,9 +8,9 @@ import pytest
 from tests.harness.paths import ROOT, build_setting
 
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(show LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 include_directories("{ROOT}")
 add_subdirectory("{ROOT}/web" web)
 add_executable(show show.cc)
@@ -62,6 +62,16 @@ def check_build_without_npm(project):
 
 def test_the_page_says_that_npm_is_missing(project):
     check_build_without_npm(project)
+
+
+def test_the_page_says_that_node_is_too_old(project):
+    (tools := project.folder / "bin").mkdir()
+    for name in ("node", "npm"):
+        (tools / name).write_text("#!/bin/sh\necho 18.20.4\n")
+        (tools / name).chmod(0o755)
+    project.configure()
+    assert "warning: Node.js 26 or later was not found" in project.build(PATH=f"{tools}:{os.environ['PATH']}")
+    assert "Node.js 26 or later was not found" in project.output("build/show")
 
 
 @pytest.mark.skipif(not shutil.which("npm"), reason="needs npm")
