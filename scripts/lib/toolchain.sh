@@ -27,14 +27,15 @@ fetch_tool() {
   hash -r
 } >&2
 
-# By itself, conda-forge's GCC sees only an old C library of its own, and none of Debian's libraries.
+# By itself, conda-forge's GCC sees only an old C library of its own, and none of Debian's libraries. Its C++ library
+# must still come before Debian's.
 fetch_gcc() {
   local program system
   fetch_tool GCC 16 gxx || return
   system="$(uname -m)-linux-gnu"
   for program in cc gcc c++ g++; do
-    printf '#!/usr/bin/env bash\nexec %q --sysroot=/ -B/usr/lib/%s -idirafter /usr/include/%s "$@"\n' \
-      "$baton_tools/gxx/bin/$program" "$system" "$system" >"$baton_tools/bin/$program"
+    printf '#!/usr/bin/env bash\nexec %q --sysroot=/ -B%q -B/usr/lib/%s -idirafter /usr/include/%s "$@"\n' \
+      "$baton_tools/gxx/bin/$program" "$baton_tools/gxx/lib" "$system" "$system" >"$baton_tools/bin/$program"
     chmod +x "$baton_tools/bin/$program"
   done
 }
