@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.harness.paths import BUILD, ROOT
 
-GLIBC = re.compile(r"(ld-linux.*|libc|libm|libresolv)\.so\.\d")
+GLIBC = re.compile(r"(ld-linux.*|libc|libdl|libm|libresolv)\.so\.\d")
 
 
 def loaded_by(*command):
