@@ -224,6 +224,7 @@ void PayloadLog::reclaim(const StretchRecord& stretch, const Collector::Outcome&
 // that are already empty.
 template <class Number, class Key>
 void PayloadLog::reclaim_rest(Number from, Number to, const Key& key) {
+  BATON_CHECK(deleted_.has_value());
   const std::uint64_t bytes = store_.table_bytes(key(from), key(to));
   if (bytes <= Reclaimer::kBytes || from.next() == to) {
     if (bytes > 0) room_.note_kept(key(from), key(to), 0);

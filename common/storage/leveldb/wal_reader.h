@@ -49,7 +49,7 @@ class WalReader {
   [[nodiscard]] const Repairs& repairs() const { return repairs_; }
 
  private:
-  enum Type : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
+  enum Type : std::uint8_t { kNone = 0, kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
   struct Fragment {
     Type type;
     std::string_view data;
