@@ -18,8 +18,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_PACKAGE_DEPENDS "adduser, tzdata")
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "ca-certificates, libcurl4, libpq5")  # `baton` loads these when a verb needs them.
-# The library's users need the first two packages, and the main job example needs the last.
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS "cmake, libprotobuf-dev, python3")
+# The library's users need the first package, and the main job example needs the second.
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS "libprotobuf-dev, python3")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 foreach(file conffiles postinst prerm postrm)
   list(APPEND CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA "${PROJECT_SOURCE_DIR}/deploy/debian/${file}")

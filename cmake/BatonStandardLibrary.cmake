@@ -33,6 +33,7 @@ if(baton_own_libstdcxx)
     file(RENAME "${baton_own_libstdcxx}.new" "${baton_own_libstdcxx}")
   endif()
   install(FILES "${baton_own_libstdcxx}" DESTINATION lib/baton)
+  install(FILES "${baton_own_libstdcxx}" DESTINATION lib/baton COMPONENT client EXCLUDE_FROM_ALL)
   set(baton_program_rpath ${CMAKE_BUILD_RPATH} "$ORIGIN/../lib/baton")
   list(APPEND CMAKE_BUILD_RPATH "${PROJECT_BINARY_DIR}/lib/baton")
 endif()
@@ -40,9 +41,12 @@ endif()
 # Installs a program. The build tree has the layout of an installation, so one search path serves both. To change the path
 # later, CMake would pad it with empty entries, which mean the current directory.
 function(baton_install_program target)
+  install(TARGETS ${target} RUNTIME DESTINATION bin)
   if(baton_own_libstdcxx)
     set_target_properties(${target} PROPERTIES
       INSTALL_RPATH "${baton_program_rpath}" INSTALL_RPATH_USE_LINK_PATH ON BUILD_WITH_INSTALL_RPATH ON)
+    # The GCC of conda-forge adds its own folder, which may lie in a user's home.
+    install(CODE "file(RPATH_SET FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/$<TARGET_FILE_NAME:${target}>\"
+      NEW_RPATH [[$ORIGIN/../lib/baton]])")
   endif()
-  install(TARGETS ${target} RUNTIME)
 endfunction()

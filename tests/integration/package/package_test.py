@@ -55,3 +55,13 @@ def test_the_unpacked_package_runs_the_main_job(package, tmp_path, monkeypatch):
     monkeypatch.setenv("BATON_BIN", f"{tmp_path}/usr/bin")
     monkeypatch.delenv("PYTHONPATH")
     run(tmp_path / "usr/share/doc/baton/examples/main_job.py", "--limit", "40", cwd=tmp_path)
+
+
+def test_the_programs_take_no_library_from_the_machine_that_built_them(package, tmp_path):
+    run("dpkg-deb", "--extract", package, tmp_path)
+    own = tmp_path / "usr/lib/baton/libstdc++.so.6"
+    assert own.exists() == (BUILD / "lib/baton/libstdc++.so.6").exists()
+    for program in ("baton", "baton-center", "baton-manager"):
+        paths = re.findall(r"(?:RPATH|RUNPATH) +(.*)", run("objdump", "-p", tmp_path / "usr/bin" / program))
+        assert paths == ["$ORIGIN/../lib/baton"] * own.exists()
+    assert not own.exists() or not re.search("RPATH|RUNPATH", run("objdump", "-p", own))
