@@ -4,7 +4,7 @@ from tests.integration.manual.reader import Reader
 BUILDS = {
     "scripts/run.sh",  # `scripts/dev fresh`
     "cmake -B build && cmake --build build --parallel 2",  # the suite that builds with g++
-    "sudo cmake --install build/release",  # package/clone_test.py
+    'sudo "$(command -v cmake)" --install build/release',  # package/clone_test.py
     "scripts/package.sh --tar",  # package/tar_test.py
     "scripts/package.sh", "apt-get install ./baton_*.deb",  # package/package_test.py
     "scripts/image.sh", "../scripts/image.sh", "scripts/image.sh --agent docker.io/library/python:3-slim",  # deployment/engine.py
