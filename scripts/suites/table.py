@@ -236,7 +236,8 @@ TOOLS_AND_SYSTEMS = [
                         "cmake client deploy", packages="package archive"), compile_minutes=15),
     integration("gcc", 3, "The plain build with g++ has no warning, and its library works with both compilers.",
                 "installed_client/installed_client", f"{CORE} agent backup client gateway programs {CMAKE}",
-                Build("CXX=g++ cmake -B build/gcc -DBATON_WERROR=ON && cmake --build build/gcc --parallel $(nproc)", 45),
+                Build("CXX=$(command -v g++-16 || echo g++) cmake -B build/gcc -DBATON_WERROR=ON && "
+                      "cmake --build build/gcc --parallel $(nproc)", 45),
                 python=f"BATON_BIN=build/gcc/bin {PYTHON}"),
     Suite("arm64", 1, "The product compiles for arm64.",
           [Check("install_toolchain && cmake --preset arm64 --log-level=WARNING && scripts/lib/build.py build/arm64 baton_product")],

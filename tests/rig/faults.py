@@ -19,7 +19,7 @@ from tests.rig.disk import run
 
 TRACE_END_SECONDS = 12     # by then a daemon has met its error, and must have ended
 SYNCS = "fdatasync,fsync"
-COMPILER = shutil.which("cc") or shutil.which("gcc") or shutil.which("clang-22")
+COMPILER = shutil.which("cc") or shutil.which("gcc")
 NEEDS = {"partition": "nft", "one_way": "nft", "half_open": "nft", "reset": "nft", "slow_link": "tc",
          "slow_disk": "strace", "io_error": "strace"}
 

@@ -3,7 +3,7 @@ import shutil
 
 import pytest
 
-from tests.harness.installed import GCC, build_program, install, run
+from tests.harness.installed import GCC, RPATH, build_program, install, library_flags, run
 from tests.harness.paths import BUILD, ROOT, build_setting
 
 pytestmark = pytest.mark.cluster(managers=2)
@@ -21,7 +21,7 @@ def check_example(cluster, folder, compiler):
     assert (prefix / "include/baton/baton.h").is_file(), "baton.h is not installed"
     build_program(ROOT / "client/example", folder / "build", prefix, compiler, sanitizers)
     # The link line of client/README.md, on the object that CMake has compiled.
-    run(compiler, *folder.rglob("count_letters.cc.o"), f"-L{next(prefix.rglob('libbaton.a')).parent}",
+    run(compiler, *library_flags(compiler), RPATH, *folder.rglob("count_letters.cc.o"), f"-L{next(prefix.rglob('libbaton.a')).parent}",
         "-lbaton", "-lprotobuf", "-pthread", "-o", folder / "by_hand", *([f"-fsanitize={sanitizers}"] if sanitizers else []))
     # Nothing that the program runs with may come from the installed folder.
     shutil.rmtree(prefix)

@@ -2,7 +2,7 @@
 import re
 from pathlib import Path
 
-from tests.harness.installed import install, run
+from tests.harness.installed import compiler_options, install, run
 from tests.harness.paths import BUILD, build_setting
 
 HERE = Path(__file__).resolve().parent
@@ -59,7 +59,7 @@ def test_the_library_serves_programs_that_ask_for_an_earlier_version(tmp_path):
     (project / "versions/CMakeLists.txt").write_text(VERSIONS.format(version=this, next=following))
     (project / "CMakeLists.txt").write_text(PROJECT)
     said = run("cmake", "-S", project, "-B", project / "build", f"-DCMAKE_PREFIX_PATH={prefix}",
-               f"-DCMAKE_CXX_COMPILER={build_setting('CMAKE_CXX_COMPILER')}", "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
+               *compiler_options(build_setting("CMAKE_CXX_COMPILER"), "-Wall -Wextra -Werror"))
     found = dict(re.findall(r"asked for '(.*)': (\d)", said))
     wanted = {"": "1", "0.1": "1", "0.1.0": "1", "0.1...99": "1", this: "1", following: "0"}
     assert found == wanted, f"{found} instead of {wanted}"

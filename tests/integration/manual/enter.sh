@@ -13,6 +13,7 @@ if [[ $name == workstation ]]; then
   mount_read_only() { mkdir -p "$2" && mount --rbind "$1" "$2" && mount -o remount,bind,ro "$2"; }
   for folder in bench deploy docs scripts tests; do mount_read_only "$4/$folder" "$3/baton/$folder"; done
   mount_read_only "$5" "$3/baton/build/release/bin"
+  [[ ! -d $5/../lib ]] || mount_read_only "$5/../lib" "$3/baton/build/release/lib"
   for folder in etc var/lib; do mount_read_only "/$folder" "$3/real/$folder"; done
   mount --rbind "$3" /tmp  # This comes last, since it may hide the sources and the programs.
   mount -o remount,bind,ro /

@@ -8,7 +8,7 @@ from tests.integration.deployment.engine import folder
 from tests.integration.deployment.systemd_trial import COPIED, SECONDS_MAX, boot
 
 INIT = """#!/bin/sh
-export PATH=/usr/sbin:/usr/bin BATON_BIN=/programs NO_COLOR=1 PYTHONDONTWRITEBYTECODE=1
+export PATH=/usr/sbin:/usr/bin BATON_BIN=/programs/bin NO_COLOR=1 PYTHONDONTWRITEBYTECODE=1
 mount -t proc proc /proc
 mount -t sysfs sys /sys
 mount -t cgroup2 cgroups /sys/fs/cgroup
@@ -30,7 +30,7 @@ def test_centers_under_a_real_limit():
     for name in ("dev", "proc", "sys", "tmp"):
         folder(f"root/{name}")
     subprocess.run(["cp", "-a", "--parents", *COPIED, root], check=True, cwd="/")
-    for source, target in (("/usr", "usr"), (ROOT, "source"), (BIN, "programs")):
+    for source, target in (("/usr", "usr"), (ROOT, "source"), (BIN.parent, "programs")):
         subprocess.run(["mount", "--bind", "-o", "ro", source, folder(f"root/{target}")], check=True)
     (root / "init").write_text(INIT)
     (root / "init").chmod(0o755)

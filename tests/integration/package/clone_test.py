@@ -3,7 +3,7 @@ import subprocess
 
 import pytest
 
-from tests.harness.installed import run
+from tests.harness.installed import compiler_options, run
 from tests.harness.paths import ROOT, build_setting
 from tests.integration.package import scratch_root
 
@@ -44,7 +44,7 @@ def test_a_project_takes_it_in(cluster, tmp_path, url):
     compiler = build_setting("CMAKE_CXX_COMPILER")
     (tmp_path / "stranger").mkdir()
     (tmp_path / "stranger/CMakeLists.txt").write_text(PROJECT.format(url=url))
-    run("cmake", "-G", "Ninja", "-S", tmp_path / "stranger", "-B", tmp_path / "build", f"-DCMAKE_CXX_COMPILER={compiler}",
+    run("cmake", "-G", "Ninja", "-S", tmp_path / "stranger", "-B", tmp_path / "build", *compiler_options(compiler),
         "-DCMAKE_UNITY_BUILD=ON", "-DBATON_SHARED_HEADERS=ON")
     run("cmake", "--build", tmp_path / "build", "--target", "count_letters", timeout=550)
     printed = run(tmp_path / "build/count_letters", cluster.addresses(), *WORDS)
