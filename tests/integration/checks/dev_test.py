@@ -226,6 +226,7 @@ def test_every_verb_is_listed_and_has_a_help():
 def project():
     Path("CMakeLists.txt").write_text(PROJECT)
     shutil.copy(ROOT / "CMakePresets.json", ".")
+    Path("cmake").symlink_to(ROOT / "cmake")
 
 
 def test_only_what_the_chosen_tests_run_is_built(project):
