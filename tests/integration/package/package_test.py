@@ -34,8 +34,9 @@ def test_the_package_has_its_files_and_dependencies(package):
     assert not missing, f"not in the package: {missing}"
     assert any(re.fullmatch(r"/usr/lib/(.*/)?libbaton\.a", name) for name in names)
     depends = run("dpkg-deb", "--field", package, "Depends")
-    for library in ("libc6", "libstdc++6", "libprotobuf", "libleveldb", "libprometheus-cpp-core", "libcctz", "tzdata", "adduser"):
+    for library in ("libc6", "libprotobuf", "libleveldb", "libprometheus-cpp-core", "libcctz", "tzdata", "adduser"):
         assert library in depends, f"{library} is no dependency: {depends}"
+    assert "libstdc++6" in depends or "/usr/lib/baton/libstdc++.so.6" in names
     assert not re.search("prometheus-cpp-pu|civetweb|curl|nodejs", depends), f"needs too much: {depends}"
     assert "libpq5" in run("dpkg-deb", "--field", package, "Recommends") and "libpq5" not in depends
     assert "libcurl4" in run("dpkg-deb", "--field", package, "Recommends")
