@@ -22,11 +22,14 @@ def install(build: str | Path, prefix: Path) -> None:
     run("cmake", "--install", build, "--prefix", prefix, "--component", "client")
 
 
+def gcc_folder() -> Path:
+    """Returns the folder with GCC's own headers and libraries."""
+    return Path(run(GCC, "-print-libgcc-file-name").strip()).resolve().parent
+
+
 def library_flags(compiler: str | Path) -> list[str]:
     """Makes clang use the C++ library of GCC, as cmake/clang.cmake does."""
-    if "clang" not in Path(compiler).name:
-        return []
-    return [f"--gcc-install-dir={Path(run(GCC, '-print-libgcc-file-name').strip()).resolve().parent}"]
+    return [f"--gcc-install-dir={gcc_folder()}"] if "clang" in Path(compiler).name else []
 
 
 def compiler_options(compiler: str | Path, *flags: str) -> list[str]:

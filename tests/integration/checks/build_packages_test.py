@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.harness.installed import GCC
+from tests.harness.installed import GCC, gcc_folder
 from tests.harness.paths import BUILD, ROOT, build_setting
 
 PATH = "/usr/bin:/bin"
@@ -58,12 +58,12 @@ def files_used(build):
         files.update(output_of("clang++-22", f"-print-file-name=lib{name}.{kind}").strip() for kind in ("so", "a"))
     # Ninja lists only the objects that this tree has too, so none of the tests.
     shutil.copy(BUILD / ".ninja_deps", build)
-    files.update(re.findall(r"(?m)^    (/.*)(?<!ignorelist\.txt)$", output_of("ninja", "-C", build, "-t", "deps")))
+    # Clang also lists tsan_interface.h, because GCC's C++ library asks whether that header exists.
+    files.update(re.findall(r"(?m)^    (/.*)(?<!ignorelist\.txt)(?<!/tsan_interface\.h)$", output_of("ninja", "-C", build, "-t", "deps")))
     files -= {path for name, path in found if OPTIONAL.fullmatch(name)}
     # A link such as libfoo.so is in another package than the file that it points to, so only its folder is resolved.
     paths = {Path(file).parent.resolve() / Path(file).name for file in files if file.startswith("/") and os.path.exists(file)}
-    tools = (GCC, Path(output_of(GCC, "-print-libgcc-file-name").strip()).resolve().parent, Path(build_setting("CMAKE_ROOT")),
-             *(cmake.with_name(name) for name in ("cmake", "ccmake", "cpack", "ctest")))
+    tools = [GCC, gcc_folder(), Path(build_setting("CMAKE_ROOT")), *map(cmake.with_name, ("cmake", "ccmake", "cpack", "ctest"))]
     return {path for path in paths if not any(path.is_relative_to(own) for own in (ROOT, BUILD.resolve(), build, *tools))}
 
 

@@ -1,10 +1,11 @@
 """Each installed header of the client library compiles alone as C++20, from the installed folder only,
 and reaches nothing but the standard library."""
+import os
 import subprocess
 
 import pytest
 
-from tests.harness.installed import GCC, install
+from tests.harness.installed import GCC, gcc_folder, install
 from tests.harness.paths import BUILD
 
 FOREIGN = ("google/", "boost/", "leveldb/", "spdlog/", "openssl/")
@@ -13,6 +14,7 @@ FOREIGN = ("google/", "boost/", "leveldb/", "spdlog/", "openssl/")
 @pytest.mark.skipif(not GCC.exists(), reason=f"needs {GCC}")
 def test_each_header_compiles_alone_and_reaches_only_the_standard_library(tmp_path):
     install(BUILD, tmp_path)
+    standard = ("/usr/", f"{gcc_folder()}/include/")
     root = tmp_path / "include/baton"
     headers = sorted(str(file.relative_to(root)) for file in root.rglob("*.h"))
     assert {"baton.h", "client/client.h", "client/producer.h", "client/consumer.h", "client/admin.h"} <= set(headers)
@@ -26,5 +28,5 @@ def test_each_header_compiles_alone_and_reaches_only_the_standard_library(tmp_pa
         strange = [name for name in read if any(part in name for part in FOREIGN)]
         assert not strange, f"{header} reaches {strange[0]}"
         outside = [name for name in read if name.startswith("/") and not name.startswith(str(root))
-                   and not name.startswith("/usr/")]
+                   and not os.path.realpath(name).startswith(standard)]
         assert not outside, f"{header} reaches {outside[0]}"
