@@ -10,6 +10,7 @@ from tests.integration.package import scratch_root
 WORDS = ["baton", "broker"]
 PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(stranger LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 include(FetchContent)
 FetchContent_Declare(baton GIT_REPOSITORY "{url}" GIT_TAG main)
 FetchContent_MakeAvailable(baton)

@@ -11,6 +11,7 @@ PROJECT = f"""
 cmake_minimum_required(VERSION 4.4)
 project(show LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 include_directories("{ROOT}")
 add_subdirectory("{ROOT}/web" web)
 add_executable(show show.cc)
