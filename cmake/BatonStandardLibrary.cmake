@@ -2,6 +2,7 @@
 #
 # It is not linked statically. The system's libraries would then load a second one, and Baton passes streams to them.
 include(CheckSourceCompiles)
+include(GNUInstallDirs)
 check_source_compiles(CXX [[
   #include <version>
   static_assert(_GLIBCXX_RELEASE >= 16);
@@ -32,21 +33,23 @@ if(baton_own_libstdcxx)
     file(RPATH_REMOVE FILE "${baton_own_libstdcxx}.new")
     file(RENAME "${baton_own_libstdcxx}.new" "${baton_own_libstdcxx}")
   endif()
-  install(FILES "${baton_own_libstdcxx}" DESTINATION lib/baton)
+  cmake_path(SET baton_beside_programs NORMALIZE "${CMAKE_INSTALL_BINDIR}/../lib/baton")
+  install(FILES "${baton_own_libstdcxx}" DESTINATION "${baton_beside_programs}")
   install(FILES "${baton_own_libstdcxx}" DESTINATION lib/baton COMPONENT client EXCLUDE_FROM_ALL)
   set(baton_program_rpath ${CMAKE_BUILD_RPATH} "$ORIGIN/../lib/baton")
   list(APPEND CMAKE_BUILD_RPATH "${PROJECT_BINARY_DIR}/lib/baton")
 endif()
 
-# Installs a program. The build tree has the layout of an installation, so one search path serves both. To change the path
-# later, CMake would pad it with empty entries, which mean the current directory.
+# Installs a program. It is built with the relative search path of an installation, because CMake would otherwise pad
+# the path with empty entries, which mean the current directory.
 function(baton_install_program target)
-  install(TARGETS ${target} RUNTIME DESTINATION bin)
+  install(TARGETS ${target} RUNTIME)
   if(baton_own_libstdcxx)
     set_target_properties(${target} PROPERTIES
       INSTALL_RPATH "${baton_program_rpath}" INSTALL_RPATH_USE_LINK_PATH ON BUILD_WITH_INSTALL_RPATH ON)
-    # The GCC of conda-forge adds its own folder, which may lie in a user's home.
-    install(CODE "file(RPATH_SET FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/$<TARGET_FILE_NAME:${target}>\"
-      NEW_RPATH [[$ORIGIN/../lib/baton]])")
+    # As usual, the installed program keeps no folder of the build. The GCC of conda-forge adds one that may lie in a user's home.
+    install(CODE "set(program [[${CMAKE_INSTALL_BINDIR}/$<TARGET_FILE_NAME:${target}>]])
+      cmake_path(ABSOLUTE_PATH program BASE_DIRECTORY \"\${CMAKE_INSTALL_PREFIX}/\")
+      file(RPATH_SET FILE \"\$ENV{DESTDIR}\${program}\" NEW_RPATH [[$ORIGIN/../lib/baton]])")
   endif()
 endfunction()
