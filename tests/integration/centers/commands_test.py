@@ -1,5 +1,6 @@
 """`baton center` shows and changes the members, and refuses with the exit codes of docs/reference/commands/center.md."""
 import json
+import re
 import subprocess
 
 import pytest
@@ -10,6 +11,7 @@ from tests.harness.load import Load
 from tests.harness.paths import BIN
 from tests.harness.rest import ask, await_metrics, metrics
 from tests.harness.waiting import PATIENCE, await_condition
+from tests.harness.watched import check_log
 from tests.integration.cli.dev_process import Dev
 from tests.integration.releases.directories import answer
 
@@ -87,16 +89,27 @@ def a_transfer_returns_once_the_other_leads(cluster: Cluster) -> None:
     assert cluster.group.leader() is not target
 
 
+def await_can_stop(cluster: Cluster, center: Center) -> None:
+    """A restarted center is `up` once the leader has reached it. The third center dials it, and reports that, a moment later."""
+    def agrees() -> bool:
+        code, _, error = cluster.run("center", "can-stop", center.name)
+        check_log("baton", error)
+        assert code == 0 or (code == 4 and re.search(r"no majority(; c\d: cannot reach c\d)+$", error)), error
+        return code == 0
+    await_condition(agrees, PATIENCE, f"{center.name} can stop")
+
+
 def while_one_voter_is_down_no_other_may_go(cluster: Cluster) -> None:
-    cluster.baton("center", "can-stop", cluster.group.leader().name)
+    await_can_stop(cluster, cluster.group.leader())
     leader, (down, other) = cluster.group.leader(), cluster.group.followers()
     down.kill()
     cluster.group.await_rows("state", **{down.name: "down"})
     await_metrics(leader, {"baton_center_tolerates": 0})
     refused = subprocess.run(cluster.command("center", "can-stop", other.name), capture_output=True, text=True, check=False)
     assert refused.returncode == 4 and f"{down.name} is down" in refused.stderr, refused
-    for verb, center, code in (("can-stop", down, 0), ("transfer", down, 4), ("remove", other, 4), ("remove", leader, 4)):
-        cluster.baton("center", verb, center.name, code=code)
+    await_can_stop(cluster, down)
+    for verb, center in (("transfer", down), ("remove", other), ("remove", leader)):
+        cluster.baton("center", verb, center.name, code=4)
 
 
 def a_fourth_center_stays_a_standby_and_a_fifth_makes_both_vote(cluster: Cluster) -> None:
