@@ -125,9 +125,10 @@ export class App {
   }
 
   /** Until the returned object is closed, tasks are recorded instead of sent, and run on its `drain()`. */
-  testing(): Testing {
+  testing(options: { strict?: boolean | undefined } = {}): Testing {
+    checkOptions(options, ["strict"]);
     if (this.#broker !== this.#rest) throw invalid("close the previous app.testing() first");
-    const memory: MemoryBroker = new MemoryBroker(this.#handlers, () => {
+    const memory: MemoryBroker = new MemoryBroker(this.#handlers, options.strict === true, () => {
       if (this.#broker === memory) this.#broker = this.#rest;
     });
     this.#broker = memory;

@@ -47,13 +47,15 @@ export class MemoryBroker implements Broker, Testing {
   readonly sent: Testing["sent"][number][] = [];
   readonly published: Testing["published"][number][] = [];
   readonly close: () => void;
+  readonly strict: boolean;
   readonly #entries = new Map<string, Entry>();
   readonly #handlers: Runner;
   readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update) };
   #claims = 0;
 
-  constructor(handlers: Runner, close: () => void) {
+  constructor(handlers: Runner, strict: boolean, close: () => void) {
     this.#handlers = handlers;
+    this.strict = strict;
     this.close = close;
   }
 

@@ -3,7 +3,7 @@ import type { Problem } from "./problems.js";
 import { fromStored } from "./values.js";
 
 /** A task to create. Options that the package only passes on are not listed. */
-export interface NewTask extends Pick<Claim, "queue" | "orderKey" | "headers"> {
+export interface NewTask extends Pick<Claim, "queue" | "orderKey" | "headers" | "uid"> {
   taskType: string;
   payload: string;
   requestId?: string;
@@ -48,6 +48,12 @@ export interface Claim {
   failures: number;
   lease: number;
   createdAt: string;
+  /** How many attempts were interrupted. */
+  expiries?: number;
+  /** Older daemons lack these three. `attemptLimit` is the task's `maxAttempts`, or else its queue's. */
+  uid?: string;
+  attemptLimit?: number;
+  maxGrace?: number;
   timeLimit?: number;
   maxAttempts?: number;
   maxTotalAttempts?: number;
