@@ -74,7 +74,7 @@ def test_options_make_a_copy_and_merge_headers():
 def test_arguments_are_a_json_object_in_the_order_of_the_signature():
     task = App().task(name="task")(lambda self, queue=1, **more: None)
     assert task.call(more="ü\ud83e", queue=2, self=(1,)).payload == '{"self":[1],"queue":2,"more":"ü\\ud83e"}'
-    for value in ({1}, b"", float("nan"), datetime.now()):
+    for value in ({1}, b"", float("nan"), object()):
         with raises("invalid_argument", "JSON"):
             task.call(value)
     with raises("invalid_argument", "missing"):

@@ -10,6 +10,7 @@ from datetime import datetime, timedelta, timezone
 from typing import Any, TypeAlias
 
 from ..errors import BatonError, invalid
+from .plain import to_plain
 
 Duration: TypeAlias = float | str | timedelta
 Object: TypeAlias = dict[str, Any]
@@ -34,7 +35,10 @@ def utf8(text: str) -> bytes:
 def encode(value: object, what: str = "the request", limit: float = math.inf) -> bytes:
     """Returns a value as JSON of at most `limit` bytes. An error calls the value `what`."""
     try:
-        data = utf8(_ENCODER.encode(value))
+        try:
+            data = utf8(_ENCODER.encode(value))
+        except TypeError:  # Most values are plain already, and so are not walked in Python.
+            data = utf8(_ENCODER.encode(to_plain(value)))
     except (TypeError, ValueError, RecursionError) as error:
         raise invalid(f"{what} cannot be written as JSON: {error}") from None
     if len(data) > limit:
