@@ -4,7 +4,7 @@ import sys
 
 from . import errors
 from .app import App
-from .endings import GiveUp, Postpone, Retry, Suspended
+from .endings import GiveUp, Postpone, Retry, Stopped, Suspended
 from .errors import BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, TaskCancelled, TaskFailed, TimeoutError
 from .recorder import Recorder
 from .sending.call import Call
@@ -16,8 +16,8 @@ from .workflows.job import Job, current_job
 
 __version__ = "0.5.0"
 __all__ = ["App", "BatonError", "Call", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options", "OutcomeUnknown", "Postpone",
-           "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError",
-           "Topic", "current_job", "verify_webhook"]
+           "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Stopped", "Suspended", "Task", "TaskCancelled", "TaskFailed",
+           "TimeoutError", "Topic", "current_job", "verify_webhook"]
 
 # Up to 0.4.0 these modules were in no folder. Imports and pickles from that time name them so.
 for _path in ("transport.cluster", "transport.connection", "transport.settings", "transport.waiting", "sending.backend", "sending.run",

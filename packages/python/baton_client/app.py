@@ -24,6 +24,8 @@ from .transport.cluster import Cluster
 from .transport.settings import Settings
 from .transport.waiting import ASYNC, BLOCKING, block
 from .values import Duration, seconds, utf8
+from .values.typed import reader
+from .workflows.job import current_job
 
 
 class TaskDecorator:
@@ -55,8 +57,9 @@ class TaskDecorator:
         timing = {option: value for option in SCHEDULE_OPTIONS if (value := options.pop(option, None)) is not None}
         task: Task[..., Any] = Task(self._app.internals.sender, function, name, options)
         schedule = define(self._app.name, task, timing) if timing else {}
-        handler = Handler.of(function, lambda claim: function(**arguments_of(claim)), options.get("queue") or "default", keeps_result)
-        self._app.internals.register(name, handler if self._served else None)
+        handler = Handler.of(function, lambda claim: task.parameters.invoke(current_job().arguments, claim.headers),
+                             lambda claim: task.parameters.read(arguments_of(claim)), options.get("queue") or "default", keeps_result)
+        self._app.internals.register(name, handler if self._served else None, function)
         self._app.internals.schedules.update(schedule)
         return task
 
@@ -71,17 +74,19 @@ class App:
 
     The defaults come from BATON_URL (else http://127.0.0.1:8080), BATON_SECRET_FILE, BATON_TLS_DIR and BATON_SPREAD.
     An app with schedules needs a `name` that no other application of the cluster has.
+    With `convert`, arguments and results arrive as the types that their annotations name, instead of as plain JSON.
+    Without `task_logs`, the cluster stores nothing that handlers print or log.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, name: str | None = None, secret: str | None = None,
                  secret_file: str | os.PathLike[str] | None = None, tls_dir: str | os.PathLike[str] | None = None,
-                 send_timeout: Duration = 60, spread: bool | None = None) -> None:
+                 send_timeout: Duration = 60, spread: bool | None = None, convert: bool = False, task_logs: bool = True) -> None:
         self.name = name
         urls = url if isinstance(url, str) else ",".join(url or ())
         settings = Settings(urls or os.environ.get("BATON_URL", ""), secret, _path(secret_file, "BATON_SECRET_FILE"),
                             _path(tls_dir, "BATON_TLS_DIR"), os.environ.get("BATON_SPREAD") == "1" if spread is None else spread)
-        self._sender = Sender(Backend(Cluster(settings, seconds(send_timeout))))
-        self.internals = Internals(self._sender)
+        self._sender = Sender(Backend(Cluster(settings, seconds(send_timeout))), convert)
+        self.internals = Internals(self._sender, task_logs)
         """Only for the package's own modules. It may change in any release."""
         self.task = TaskDecorator(self, served=True, options={})
         """Decorates a function that this app can send, and that its workers run."""
@@ -91,6 +96,12 @@ class App:
         """Decorates a generator that gets the calls of each send. They are sent at its `yield`."""
         self.around_run = self.internals.run_hooks.add
         """Decorates a generator that gets the job of each attempt. The handler runs at its `yield`."""
+        self.on_worker_start = self.internals.start_hooks.add
+        """Decorates a function that each process of a worker calls before its first task."""
+        self.on_worker_stop = self.internals.stop_hooks.add
+        """Decorates a function that each process of a worker calls before it exits."""
+        self.on_last_failure = self.internals.last_failure_hooks.add
+        """Decorates a function that gets the job and the error of an attempt after which the task is dead."""
         with suppress(ImportError):
             tracing = Tracing()
             self.around_send(tracing.around_send)
@@ -103,17 +114,17 @@ class App:
     async def send_many_async(self, calls: Iterable[Call[R]]) -> list[Run[R]]:
         return await self._sender.send_many(ASYNC, calls)
 
-    def run(self, id: str | int) -> Run[Any]:
-        """Returns the run with this id, without asking the cluster."""
+    def run(self, id: str | int, *, returns: object = Any) -> Run[Any]:
+        """Returns the run with this id, without asking the cluster. Its result is converted to the type `returns`."""
         text = str(id).strip()
         if not (text.isascii() and text.isdigit()):
             raise invalid(f"{id!r} is not the id of a task, which has only digits")
-        return Run(self._sender.backend, text)
+        return Run(self._sender.backend, text, _read=None if returns is Any else reader(f"the result of task {text}", lambda: returns))
 
-    def find(self, queue: str, key: str) -> Run[Any] | None:
+    def find(self, queue: str, key: str, *, returns: object = Any) -> Run[Any] | None:
         """Returns the task that was sent with this key, for as long as the queue remembers the key."""
         found = block(self._sender.backend.find(BLOCKING, queue, key))
-        return self.run(found) if found else None
+        return self.run(found, returns=returns) if found else None
 
     def sync_schedules(self, *, prune: bool = False) -> dict[str, str]:
         """Sets the app's schedules, and with `prune` removes its others. Returns created, changed, unchanged or removed for each name."""
@@ -123,9 +134,12 @@ class App:
         return Topic(self.internals, name)
 
     @contextmanager
-    def testing(self) -> Iterator[Recorder]:
-        """Within this context the app uses no server. It records what is sent, and runs it on `drain()`."""
-        recorder = Recorder(self.internals)
+    def testing(self, *, strict: bool = False) -> Iterator[Recorder]:
+        """Within this context the app uses no server. It records what is sent, and runs it on `drain()`.
+
+        With `strict`, it also refuses, orders and reports tasks as a cluster does.
+        """
+        recorder = Recorder(self.internals, strict)
         with self._sender.using(recorder):
             yield recorder
 

@@ -33,6 +33,10 @@ class Suspended(BaseException):
     """Leaves a handler whose workflow waits, or cannot go on. The attempt's outcome is already decided, so catching it changes nothing."""
 
 
+class Stopped(BaseException):
+    """Raised in a handler at its time limit, or at the end of the worker's drain. Its `finally` blocks have the grace period to run."""
+
+
 def decisive(error: BaseException) -> BaseException:
     """Returns the member of an exception group that decides how the attempt ends. Any other error is returned as it is."""
     if not isinstance(error, BaseExceptionGroup):

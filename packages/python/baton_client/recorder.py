@@ -28,11 +28,11 @@ _DEFAULT_FAILURES_MAX = 5
 class Recorder(Backend):
     """`sent` has the calls that have made a task, and `published` has the events."""
 
-    def __init__(self, app: Internals) -> None:
+    def __init__(self, app: Internals, strict: bool = False) -> None:
         super().__init__(app.sender.backend.cluster)
         self.sent: list[Call[Any]] = []
         self.published: list[Event] = []
-        self._app = app
+        self._app, self._strict = app, strict
         self._tasks: dict[str, Object] = {}
         self._numbers = map(str, itertools.count(1))
 
@@ -127,7 +127,7 @@ class Recorder(Backend):
             if refusal := self._refusal_of(task):
                 outcomes.append(invalid(refusal))
             elif not (known := "requestId" in task and await self.find(waiter, call.queue, task["requestId"])):
-                task.update(taskId=next(self._numbers), status="PENDING", headers=dict(call.headers), attempt=1, failures=0, logs=[])
+                task.update(taskId=next(self._numbers), status="PENDING", headers=task["headers"] or {}, attempt=1, failures=0, logs=[])
                 if "latest" in task:
                     self._replace_by(task)
                 self._tasks[task["taskId"]] = task

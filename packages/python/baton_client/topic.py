@@ -13,6 +13,7 @@ from .running.claim import Claim
 from .running.handler import Handler, subscription_name
 from .transport.waiting import ASYNC, BLOCKING, Waiter, block
 from .values import Duration, Object, encode, seconds, timestamp
+from .workflows.job import current_job
 
 
 @dataclass(frozen=True)
@@ -82,8 +83,9 @@ class Topic:
                                         "subject": claim.task_type or None, "entity": claim.order_key, "deleted": claim.tombstone})
 
         def register(function: EventHandler) -> EventHandler:
-            handler = Handler.of(function, lambda claim: function(event_of(claim)), queue, keeps_result=False)
-            self._app.register(subscription_name(self.name, queue), handler)
+            handler = Handler.of(function, lambda _: function(current_job().arguments["event"]), lambda claim: {"event": event_of(claim)},
+                                 queue, keeps_result=False)
+            self._app.register(subscription_name(self.name, queue), handler, function)
             return function
 
         return register

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar, runtime_checkable
 
 from ..values import Object, encode
+from ..values.typed import Reader
+from .parameters import POSITIONAL_HEADER
 
 R = TypeVar("R", covariant=True)
 
@@ -27,6 +29,8 @@ class Call(Generic[R]):
     options: Mapping[str, Any]
     headers: dict[str, str]
     _fields: Object = field(repr=False)
+    _positional: Sequence[str] = field(default=(), repr=False, compare=False)
+    read_result: Reader | None = field(default=None, repr=False, compare=False)  # It is not public.
 
     @property
     def queue(self) -> str:
@@ -40,12 +44,14 @@ class Call(Generic[R]):
 
     def copy(self, options: Object | None = None, **fields: object) -> Call[R]:
         """Adds options. `fields` says the same in the terms of REST."""
-        return Call(self.name, self.payload, {**self.options, **(options or {})}, dict(self.headers), self._fields | fields)
+        return Call(self.name, self.payload, {**self.options, **(options or {})}, dict(self.headers), self._fields | fields,
+                    self._positional, self.read_result)
 
     def as_child(self, parent: Parent, with_completion: bool, **fields: object) -> Call[R]:
         options = {"parent": parent, "with_completion": with_completion}
         return self.copy(options, parent=parent.id, parentToken=parent.token, withCompletion=with_completion, **fields)
 
     def encode(self) -> bytes:
-        fields = {**self._fields, "taskType": self.name, "payload": self.payload, "headers": self.headers or None}
+        headers = {**self.headers, POSITIONAL_HEADER: " ".join(self._positional)} if self._positional else self.headers
+        fields = {**self._fields, "taskType": self.name, "payload": self.payload, "headers": headers or None}
         return encode(fields, "the options of the task")

@@ -10,6 +10,7 @@ from typing import Any, Generic, cast
 from ..errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem, invalid
 from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
 from ..values import Duration, Object, check_name, encode, seconds
+from ..values.typed import Reader
 from .backend import Backend
 from .call import R
 
@@ -28,6 +29,7 @@ class Run(Generic[R]):
     duplicate: bool = field(default=False, compare=False)
     queue: str = ""
     key: str = ""
+    _read: Reader | None = field(default=None, repr=False, compare=False)  # Converts the result.
     _first_id: str | None = field(init=False, repr=False)  # The hash must not change when the task is found.
 
     def __post_init__(self) -> None:
@@ -147,7 +149,7 @@ class Run(Generic[R]):
     def _decode(self, task: Object) -> Any:
         if "result" not in task and "resultBase64" not in task:
             raise ResultExpired(f"task {task['taskId']} has succeeded, but its result is no longer kept, or it has result=False")
-        return result_of(task)
+        return self._read(result_of(task)) if self._read else result_of(task)
 
 
 def result_of(task: Object) -> Any:

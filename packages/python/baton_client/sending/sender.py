@@ -14,8 +14,8 @@ from .run import Run, SendManyError
 
 
 class Sender:
-    def __init__(self, backend: Backend) -> None:
-        self.backend = backend
+    def __init__(self, backend: Backend, converts: bool = False) -> None:
+        self.backend, self.converts = backend, converts
         self.hooks: Hooks[Sequence[Call[Any]]] = Hooks()
 
     @contextmanager
@@ -37,9 +37,10 @@ class Sender:
         with self.hooks.around(tuple(calls)):
             if (tx := transaction_of(calls)) is not None:
                 await self.backend.enqueue(waiter, tx, rows := [for_outbox(call) for call in calls])
-                return [Run(self.backend, None, queue=row.queue, key=row.options["key"]) for row in rows]
-            outcomes = [each if isinstance(each, BatonError) else Run(self.backend, each["taskId"], each.get("duplicate", False))
-                        for each in await self.backend.send(waiter, calls)]
+                return [Run(self.backend, None, queue=row.queue, key=row.options["key"], _read=row.read_result) for row in rows]
+            outcomes = [each if isinstance(each, BatonError)
+                        else Run(self.backend, each["taskId"], each.get("duplicate", False), _read=call.read_result)
+                        for call, each in zip(calls, await self.backend.send(waiter, calls))]
             errors = [each for each in outcomes if isinstance(each, BatonError)]
             if errors and many:
                 # Sending the whole list again is safe only if none of it was stored.

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import copy
 import functools
-import inspect
 import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -16,6 +15,7 @@ from ..errors import invalid
 from ..transport.waiting import ASYNC, BLOCKING, block
 from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
 from .call import Call, Parent, R
+from .parameters import Parameters
 from .run import Run
 from .sender import Sender
 
@@ -109,12 +109,8 @@ class Task(Generic[P, R]):
         functools.update_wrapper(self, function, updated=())
         self.name = name
         self._sender, self._function = sender, function
-        self.given_options, self.rest_fields = options, to_fields(options)  # These two are not public.
-        self._signature = inspect.signature(function)
-        names = {parameter.kind: name for name, parameter in self._signature.parameters.items()}
-        if inspect.Parameter.POSITIONAL_ONLY in names or inspect.Parameter.VAR_POSITIONAL in names:
-            raise invalid(f"the arguments of a task are sent by name, so {name!r} cannot have *args or positional-only parameters")
-        self._other_keywords = names.get(inspect.Parameter.VAR_KEYWORD, "")
+        self.given_options, self.rest_fields = options, to_fields(options)  # These and the next are not public.
+        self.parameters = Parameters(function, name, sender.converts)
 
     def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> Any:
         """Calls the function here and now, without Baton."""
@@ -146,13 +142,10 @@ class Task(Generic[P, R]):
     async def send_many_async(self, arguments: Iterable[Mapping[str, Any]]) -> list[Run[R]]:
         return await self._sender.send(ASYNC, [self._bind((), each) for each in arguments], many=True)
 
-    def _bind(self, args: Iterable[object], kwargs: Mapping[str, object]) -> Call[R]:
-        try:
-            arguments = self._signature.bind(*args, **kwargs).arguments
-        except TypeError as error:
-            raise invalid(f"the arguments do not fit {self.name}{self._signature}: {error}") from None
-        arguments.update(arguments.pop(self._other_keywords, {}))
+    def _bind(self, args: Sequence[object], kwargs: Mapping[str, object]) -> Call[R]:
+        arguments, positional = self.parameters.bind(args, kwargs)
         payload = encode(arguments, f"the arguments of {self.name!r}").decode()
         if "requestId" in self.rest_fields:  # The cluster compares the payloads of one key byte by byte.
             payload = encode(json.loads(payload, object_hook=_sort_fields)).decode()
-        return Call(self.name, payload, self.given_options, dict(self.rest_fields.get("headers", {})), self.rest_fields)
+        return Call(self.name, payload, self.given_options, dict(self.rest_fields.get("headers", {})), self.rest_fields,
+                    positional, self.parameters.read_result)

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import functools
 import inspect
+import itertools
 import json
 import re
 import threading
@@ -21,9 +23,12 @@ from ..running.handler import Handler, failure_of
 from ..sending.call import Call, R
 from ..sending.handler_sends import HandlerSends, handler_sends, postpones_for_memory
 from ..sending.hooks import Hooks
+from ..sending.parameters import POSITIONAL_HEADER
 from ..sending.run import Run
 from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
-from ..values import MIB, Duration, check_name, digest_of, encode, utf8
+from ..values import MIB, Duration, Object, check_name, digest_of, encode, utf8
+from ..values.annotations import hint_of_function
+from ..values.typed import Reader, reader
 from .workflow import EXCLUSIVE, Workflow, step_suffix
 
 # A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones.
@@ -42,11 +47,18 @@ def current_job() -> Job:
 class Job:
     """One attempt at a task."""
 
-    def __init__(self, execution: Execution) -> None:
+    def __init__(self, execution: Execution, handler: Handler) -> None:
         claim = execution.claim
         self.id, self.token, self.name, self.queue = claim.task_id, claim.token, claim.task_type, claim.queue
         self.attempt, self.failures, self.headers = claim.attempt, claim.failures, dict(claim.headers)
         self._execution, self._claim, self._checkpoint = execution, claim, claim.checkpoint
+        self._handler = handler
+        self.headers.pop(POSITIONAL_HEADER, None)
+
+    @functools.cached_property
+    def arguments(self) -> Object:
+        """The arguments by name, as the handler gets them."""
+        return self._handler.bind(self._claim)
 
     @property
     def lost(self) -> bool:
@@ -97,17 +109,20 @@ class Job:
     async def spawn_async(self, call: Call[R], with_completion: bool = False) -> Run[R]:
         return await self._spawn(ASYNC, call, with_completion)
 
-    def step(self, name: str, function: Callable[[], T]) -> T:
-        """Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once."""
-        return cast(T, block(self._execution.as_workflow().step(BLOCKING, name, function)))
+    def step(self, name: str, function: Callable[[], T], *, returns: object = None) -> T:
+        """Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once.
+
+        The JSON is converted to the type `returns`, or in an app with `convert`, by the function's annotation.
+        """
+        return cast(T, block(self._step(BLOCKING, name, function, returns)))
 
     @overload
-    def step_async(self, name: str, function: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]: ...
+    def step_async(self, name: str, function: Callable[[], Awaitable[T]], *, returns: object = None) -> Coroutine[Any, Any, T]: ...
     @overload
-    def step_async(self, name: str, function: Callable[[], T]) -> Coroutine[Any, Any, T]: ...
+    def step_async(self, name: str, function: Callable[[], T], *, returns: object = None) -> Coroutine[Any, Any, T]: ...
 
-    def step_async(self, name: str, function: Callable[[], Any]) -> Any:
-        return self._execution.as_workflow().step(ASYNC, name, function)
+    def step_async(self, name: str, function: Callable[[], Any], *, returns: object = None) -> Any:
+        return self._step(ASYNC, name, function, returns)
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps."""
@@ -125,16 +140,27 @@ class Job:
 
     def gather(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
         """Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or raises ChildFailed."""
-        return block(self._execution.as_workflow().gather(BLOCKING, self, name, list(calls)))
+        return block(self._gather(BLOCKING, name, list(calls)))
 
     async def gather_async(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
-        return await self._execution.as_workflow().gather(ASYNC, self, name, list(calls))
+        return await self._gather(ASYNC, name, list(calls))
 
     def key(self, name: str) -> str:
         """An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys."""
         if self._execution.workflow and step_suffix.get() is None:
             self._execution.workflow.note_outside_key(check_name(name), has_context=running_job.get() is self)
         return digest_of([self.id, self.name, self._claim.payload, check_name(name) + (step_suffix.get() or "")])
+
+    def _step(self, waiter: Waiter, name: str, function: Callable[[], Any], returns: object) -> Coroutine[Any, Any, Any]:
+        read: Reader | None = None
+        if returns is not None or self._execution.sender.converts:
+            read = reader(f"the result of the step {name!r}", lambda: hint_of_function(function, "return") if returns is None else returns)
+        return self._execution.as_workflow().step(waiter, name, function, read)
+
+    async def _gather(self, waiter: Waiter, name: str, calls: list[Call[R]]) -> list[R]:
+        results = await self._execution.as_workflow().gather(waiter, self, name, calls)
+        readers = itertools.chain((call.read_result for call in calls), itertools.repeat(None))  # A replay may have fewer calls.
+        return [read(result) if read else result for result, read in zip(results, readers)]
 
     def _refuse_steps(self) -> None:
         if self._execution.workflow or self._claim.has_steps():
@@ -167,7 +193,7 @@ class Execution(Context):
 
     async def run(self, handler: Handler, hooks: Hooks[Job]) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
-        job = Job(self)
+        job = Job(self, handler)
         outer_job, outer_context = running_job.set(job), running_context.set(self)
         outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
         waiter = ASYNC if handler.is_async else BLOCKING

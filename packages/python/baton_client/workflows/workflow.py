@@ -24,6 +24,7 @@ from ..sending.call import Call, Parent
 from ..sending.handler_sends import handler_sends, postpones_for_memory, running_step
 from ..transport.waiting import ASYNC, Waiter
 from ..values import Duration, Object, check_name, logger, seconds_left
+from ..values.typed import Reader
 from .children import postponed, read_round, reread_failed, send_round
 from .step_errors import StepErrors
 from .steps import Steps, wall_ms
@@ -144,7 +145,7 @@ class Workflow:
     def _refuse_key(self, name: str) -> NoReturn:
         self._stop(GiveUp(f"job.key({name!r}) cannot tell the rounds of a repeated step apart: call it directly in the step's function"))
 
-    def step(self, waiter: Waiter, name: str, function: Callable[[], Any]) -> Coroutine[Any, Any, Any]:
+    def step(self, waiter: Waiter, name: str, function: Callable[[], Any], read: Reader | None) -> Coroutine[Any, Any, Any]:
         """The step gets its number now, so that it does not matter when its coroutine starts."""
         if not callable(function):
             raise invalid(f"the step {name!r} needs a function, such as `lambda: pay(order)`")
@@ -157,7 +158,13 @@ class Workflow:
             if step["name"] != name and name in self._outside_keys:
                 self._refuse_key(name)
             self._outside_keys.discard(name)
-        return self._run_step(waiter, step, step["name"].removeprefix(name), function)
+        return self._read_step(waiter, step, step["name"].removeprefix(name), function, read)
+
+    async def _read_step(self, waiter: Waiter, step: Object, suffix: str, function: Callable[[], Any], read: Reader | None) -> Any:
+        """A wrong annotation fails the attempt after the save, so that correcting it does not repeat the step."""
+        value = await self._run_step(waiter, step, suffix, function)
+        with self._fatal_errors():
+            return read(value) if read else value
 
     def _check_in_time(self, name: str) -> None:
         if isinstance(self._verdict, _Wait) and not isinstance(sys.exception(), Suspended):  # A `finally` block is not late.
