@@ -32,6 +32,10 @@ class Claim(NamedTuple):
     expiries: int = 0
     max_attempts: int | None = None
     max_total_attempts: int | None = None
+    # Clusters below feature level 8 may send none of these three.
+    uid: str = ""
+    attempt_limit: int | None = None
+    max_grace: float = 0
 
     def has_steps(self) -> bool:
         return self.checkpoint.startswith('{"batonSteps":')
@@ -60,6 +64,7 @@ class Operation(TypedDict, total=False):
     delay: float | None
     started: bool
     cutOff: bool
+    grace: float
     signal: str
     children: bool
     memoryFull: bool  # Only for the supervisor, which removes it.

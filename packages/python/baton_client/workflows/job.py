@@ -16,7 +16,7 @@ from datetime import datetime
 from typing import Any, cast, overload
 
 from ..endings import Postpone, decisive
-from ..errors import invalid
+from ..errors import BatonError, invalid
 from ..running.claim import Operation
 from ..running.context import Context, running_context
 from ..running.handler import Handler, failure_of
@@ -54,6 +54,13 @@ class Job:
         self._execution, self._claim, self._checkpoint = execution, claim, claim.checkpoint
         self._handler = handler
         self.headers.pop(POSITIONAL_HEADER, None)
+
+    @property
+    def uid(self) -> str:
+        """Identifies the work in every attempt and after a restore. Unlike `id`, no other cluster has it, so deduplicate by this."""
+        if not self._claim.uid:
+            raise BatonError("this cluster gives tasks no uid: upgrade it, and raise it to feature level 8", code="unsupported_version")
+        return self._claim.uid
 
     @functools.cached_property
     def arguments(self) -> Object:
