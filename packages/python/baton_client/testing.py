@@ -7,6 +7,7 @@ import tempfile
 import time
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
+from pathlib import Path
 from typing import NamedTuple
 
 from .app import App
@@ -27,15 +28,15 @@ def dev_cluster(chaos: bool | str = False, *, app: App | None = None) -> Iterato
     """Runs `baton dev` from PATH on free ports. `chaos` is True, or a plan such as "again=5%". `app` uses the cluster meanwhile."""
     flags = ["--chaos" if chaos is True else f"--chaos={chaos}"] if chaos else []
     environment = {name: value for name, value in os.environ.items() if not name.startswith("BATON_")}
-    with tempfile.TemporaryDirectory(prefix="baton-dev-") as data, tempfile.TemporaryFile() as output, ExitStack() as cleanup:
-        command = ["baton", "dev", "--port-base", "0", "--data", data, *flags]
+    with tempfile.TemporaryDirectory(prefix="baton-dev-") as folder, Path(folder, "output").open("wb") as output, ExitStack() as cleanup:
+        command = ["baton", "dev", "--port-base", "0", "--data", os.path.join(folder, "data"), *flags]
         try:
             process = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
         except OSError as error:
             raise BatonError(f"dev_cluster() needs the program `baton` on PATH: {error}", code="unavailable") from None
         cleanup.callback(process.wait, _TIMEOUT)
         cleanup.callback(process.kill)  # Its data is thrown away anyway.
-        url = _wait_for_url(process, output.fileno())
+        url = _wait_for_url(process, Path(output.name))
         if app:
             sender = app.internals.sender
             cleanup.enter_context(sender.using(Backend(Cluster(Settings(url), sender.backend.cluster.timeout))))
@@ -43,11 +44,11 @@ def dev_cluster(chaos: bool | str = False, *, app: App | None = None) -> Iterato
         yield DevCluster(url)
 
 
-def _wait_for_url(process: subprocess.Popen[bytes], output: int) -> str:
+def _wait_for_url(process: subprocess.Popen[bytes], output: Path) -> str:
     deadline = time.monotonic() + _TIMEOUT
     while True:
         failed = process.poll() is not None or time.monotonic() > deadline
-        text = os.pread(output, 65536, 0).decode(errors="replace")
+        text = output.read_text("utf-8", "replace")
         if failed:
             raise BatonError(f"`baton dev` did not start: {text.strip()}", code="unavailable")
         if found := re.search(r"REST API: (http://\S+)/\s", text):

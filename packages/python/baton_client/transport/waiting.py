@@ -29,6 +29,9 @@ def block(coroutine: Coroutine[Any, Any, T]) -> T:
 
 
 def is_ready(sock: socket.socket, writing: bool, timeout: float) -> bool:
+    if not hasattr(select, "poll"):  # Windows and eventlet lack it. Elsewhere, select() refuses descriptors above 1,023.
+        reads, writes = ([], [sock]) if writing else ([sock], [])
+        return any(select.select(reads, writes, writes, max(timeout, 0)))  # Windows reports a failed connect only in the third list.
     poll = select.poll()
     poll.register(sock, select.POLLOUT if writing else select.POLLIN)
     return bool(poll.poll(max(timeout, 0) * 1000))
@@ -81,7 +84,13 @@ class LoopWaiter(Waiter):
             if not outcome.done():
                 outcome.set_result(ready)
 
-        (loop.add_writer if writing else loop.add_reader)(sock.fileno(), wake, True)
+        try:
+            (loop.add_writer if writing else loop.add_reader)(sock.fileno(), wake, True)
+        except NotImplementedError:  # The default loop of Windows cannot watch a socket.
+            start = time.monotonic()
+            while not (ready := is_ready(sock, writing, 0)) and (waited := time.monotonic() - start) < timeout:
+                await asyncio.sleep(min(waited / 4, 0.05))
+            return ready
         timer = loop.call_later(timeout, wake, False)
         try:
             return await outcome
