@@ -70,7 +70,7 @@ class TimeoutError(BatonError, builtins.TimeoutError):
 
 
 class Unreachable(BatonError):
-    """No connection could be made, so nothing was sent."""
+    """No manager was reached, so nothing was stored. With the cause "wrong_address", trying again does not help."""
     code = "unavailable"
     retryable = True
 

@@ -3,7 +3,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promi
 import { BatonError, OutcomeUnknown } from "../values/errors.js";
 import { causeOf, errorOf, type Problem } from "../values/problems.js";
 import { fromStored, isRecord, now } from "../values/values.js";
-import { Connection, type Request } from "./connection.js";
+import { Connection, isNativePort, NotHttp, type Request } from "./connection.js";
 import type { Settings } from "./settings.js";
 import { Turns } from "./turns.js";
 
@@ -19,6 +19,10 @@ const LOOPBACK = /^(127\.[\d.]+|\[::1\]|localhost)$/;
 const HOW_TO_START = "start a manager with `baton dev`, or set BATON_URL to one that runs";
 const HOW_TO_LOG_IN = "check BATON_SECRET_FILE, or the app's option `secret`";
 const WHY_CLOSED = " (the manager has failed, or this is not its HTTP port, usually 8080)";
+const NATIVE_PORT = "this is a port of Baton, but not its HTTP port, which is usually 8080";
+const CERTIFICATE_REFUSED = /ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)/;
+/** The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service. */
+const MEMBERS = Object.entries({ tasks: /^\/tasks\?/, status: /^\/tasks\/.*\?logs=false/, claims: /^\/claims/ });
 const TOO_LARGE: Problem = { code: "too_large", detail: "the request is too large for a proxy in front of Baton (HTTP 413)" };
 export const CLOSED: Problem = { code: "closed", detail: "the app is closed" };
 
@@ -35,6 +39,9 @@ export class Cluster {
   #searchAt = 0;
   #firstSearch: Promise<void> | undefined;
   #hasSpread = false;
+  /** Baton has answered at one of the addresses. */
+  #reached = false;
+  readonly #wrong = new Set<Manager>();
   closed = false;
 
   constructor(readonly settings: Settings) {
@@ -76,7 +83,7 @@ export class Cluster {
     const asked = this.current;
     const request = { method: "GET", path: "/managers" } as const;
     const { value, problem } = await this.#exchange<{ managers?: Listed[] }>(request, 2 * SEARCH_TIMEOUT, asked);
-    if (problem && !problem.retryable) this.#searchAt = Infinity;
+    if (problem && !problem.retryable && this.#reached) this.#searchAt = Infinity;
     const found = (await Promise.all(value?.managers?.map((row) => this.#add(row, asked.url)) ?? [])).flat();
     if (!this.#hasSpread) this.current = found[Math.floor(Math.random() * found.length)] ?? this.current;
     this.#hasSpread ||= found.length > 0;
@@ -98,6 +105,7 @@ export class Cluster {
 
   async #exchange<T>(request: Request, patience: number, manager: Manager): Promise<Answer<T>> {
     let connection: Connection | undefined;
+    this.#reached ||= Boolean(request.fromHandler); // The handler's worker has reached it.
     try {
       // Two turns have a poll between them, which notices a connection that was closed while the event loop was busy.
       if (now() - (manager.idle.at(-1)?.usedAt ?? Infinity) > 0.01) await nextTurn().then(nextTurn);
@@ -106,22 +114,52 @@ export class Cluster {
       const { status, text } = await connection.exchange(request, patience);
       if (connection.usable) manager.idle.push(connection);
       const body = status === 204 ? {} : fromStored(text);
-      if (status < 300 && isRecord(body)) return { value: body as T };
-      if (status === 413 && !isProblem(body)) return { problem: TOO_LARGE };
-      if (!isProblem(body)) throw new Error(`the answer (HTTP ${status}) is not from Baton's API`);
-      if (body.retryable) this.leave(manager);
-      return { problem: status === 401 ? { ...body, hint: HOW_TO_LOG_IN } : body };
+      const needed = MEMBERS.find(([, path]) => path.test(request.path))?.[0];
+      const isValue = status < 300 && isRecord(body) && (!needed || needed in (body as object));
+      this.#reached ||= isValue || isProblem(body);
+      if (isValue) return { value: body as T };
+      if (isProblem(body)) {
+        if (body.retryable) this.leave(manager);
+        return { problem: status === 401 ? { ...body, hint: HOW_TO_LOG_IN } : body };
+      }
+      if (status === 413) return { problem: TOO_LARGE };
+      const isOutage = status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
+      const isCut = status < 300 && !isRecord(body) && "{".startsWith(text.slice(0, 1)); // A proxy may pass on a part of Baton's answer.
+      const detail = `the answer (HTTP ${status}) is not from Baton's API: ${JSON.stringify(text.slice(0, 100))}`;
+      return this.#failed(manager, detail, { outcomeUnknown: true }, !isOutage && !isCut);
     } catch (error) {
       if (error instanceof BatonError) return { problem: { code: error.code, detail: error.message } };
       if (connection?.timedOut) manager.avoidUntil = now() + AVOID_SILENT_FOR;
-      this.leave(manager);
-      const { message, code, syscall } = error as NodeJS.ErrnoException;
-      const problem = { code: "unavailable", detail: `${manager.url.origin}: ${message || code}`, retryable: true };
-      if (connection?.established && !connection.timedOut) problem.detail += WHY_CLOSED;
-      if (connection?.established) return { problem: { ...problem, outcomeUnknown: true } };
-      const isTls = code && message && !syscall;
-      return { problem: { ...problem, unreached: true, hint: isTls ? "check BATON_TLS_DIR" : HOW_TO_START } };
+      // A balancer that has forgotten this connection has also forgotten the older ones.
+      for (const idle of manager.idle.splice(0)) idle.close();
+      return this.#explain(manager, error as Error, connection);
     }
+  }
+
+  /** Looks for a mistake behind a connection that has failed. */
+  async #explain(manager: Manager, error: NodeJS.ErrnoException, connection?: Connection): Promise<{ problem: Problem }> {
+    const { code = "", message, syscall } = error;
+    if (error instanceof NotHttp) return this.#failed(manager, message, { outcomeUnknown: true }, true);
+    const hungUp = connection?.established ? !connection.timedOut : code === "ECONNRESET";
+    if (hungUp && !this.#reached && !this.closed && (await isNativePort(manager.url))) return this.#failed(manager, NATIVE_PORT, {}, true);
+    if (connection?.established) {
+      // In TLS 1.3, a client learns only by reading that its certificate was refused.
+      return this.#failed(manager, message + (hungUp ? WHY_CLOSED : ""), { outcomeUnknown: true }, CERTIFICATE_REFUSED.test(code));
+    }
+    const lacksTls = /wrong.version.number|packet.length.too.long/i.test(message);
+    const isTls = lacksTls || Boolean(code && message && !syscall && !hungUp);
+    const detail = lacksTls ? "this port has no TLS, so use http://" : message || code;
+    return this.#failed(manager, detail, { unreached: true, hint: isTls ? "check BATON_TLS_DIR" : HOW_TO_START }, isTls);
+  }
+
+  /** A wrong address is final if all addresses are wrong. Once Baton has answered, the same signs mean an outage that will pass. */
+  #failed(manager: Manager, detail: string, more: Partial<Problem>, looksWrong: boolean): { problem: Problem } {
+    this.leave(manager);
+    const problem = { code: "unavailable", detail: `${manager.url.origin}: ${detail}`, retryable: true };
+    if (!looksWrong || this.#reached) return { problem: { ...problem, ...more } };
+    if (this.#wrong.add(manager).size < this.#managers.length) return { problem: { ...problem, unreached: true } };
+    this.#wrong.clear();
+    return { problem: { ...problem, retryable: false, cause: "wrong_address", hint: "check BATON_URL and BATON_TLS_DIR" } };
   }
 
   /** Tries until there is an answer. With `once`, which names what the request stores, it never stores that twice. */

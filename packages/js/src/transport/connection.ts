@@ -23,6 +23,23 @@ export interface Request {
 
 type Response = { status: number; text: string };
 
+/** The first bytes of an answer are those of another protocol. */
+export class NotHttp extends Error {}
+
+function addressOf({ hostname, port, protocol }: URL) {
+  return { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || (protocol === "https:" ? 443 : 80)), autoSelectFamily: true };
+}
+
+/** Baton's other ports hang up on HTTP, like a proxy whose manager is down. But they answer a frame of a wrong version. */
+export function isNativePort(url: URL): Promise<boolean> {
+  const socket = connect({ ...addressOf(url), timeout: 500 });
+  socket.write("BTN\0\r\n\r\n");
+  return new Promise<boolean>((resolve) => {
+    socket.on("data", (data) => resolve(data.toString("latin1", 0, 4) === "BTN\x01"));
+    for (const event of ["error", "timeout", "close"]) socket.on(event, () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
 export class Connection {
   /** Until this is true, no byte of a request has left. */
   established = false;
@@ -42,9 +59,8 @@ export class Connection {
     this.#headers = `Host: ${url.host}\r\n${authorization}Content-Type: application/json\r\n`;
     this.#prefix = url.pathname;
     const tls = url.protocol === "https:";
-    const host = url.hostname.replace(/^\[|\]$/g, "");
-    const address = { host, port: Number(url.port || (tls ? 443 : 80)), autoSelectFamily: true };
-    const servername = isIP(host) ? undefined : host;
+    const address = addressOf(url);
+    const servername = isIP(address.host) ? undefined : address.host;
     this.#socket = tls ? connectTls({ ...address, ...certificates, servername }) : connect(address);
     const ticker = setInterval(() => this.#tick(), TICK * 1000).unref();
     this.#socket.once(tls ? "secureConnect" : "connect", () => {
@@ -127,6 +143,11 @@ class ResponseReader {
   }
 
   *#response(): Generator<undefined, Response> {
+    while (!this.#unread.length) yield;
+    const start = this.#unread.toString("latin1", 0, 40);
+    if (!"http/1.".startsWith(start.slice(0, 7).toLowerCase())) {
+      throw new NotHttp(`the answer is not HTTP, and begins with ${JSON.stringify(start)}`);
+    }
     const head = (yield* this.#textUntil("\r\n\r\n")).toLowerCase();
     const status = Number(/^http\/1\.[01] (\d{3})/.exec(head)?.[1]);
     if (!status) throw new Error("the answer is not HTTP");

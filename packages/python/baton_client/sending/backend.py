@@ -90,6 +90,7 @@ class Backend:
         await self.cluster.spread(waiter)
         tries = Tries(self.cluster, waiter)
         headers = "Baton-From-Handler: 1\r\n" if handler_sends.get() else ""  # They may use the centers' reserve of memory.
+        self.cluster.reached |= bool(headers)  # The handler's worker has reached it.
         while True:
             path = f"/tasks?producer={producer}&seq={pending[0].number}&resolvedBelow={pending[0].number}"
             if any(item.maybe_stored for item in pending):

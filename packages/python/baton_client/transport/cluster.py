@@ -14,7 +14,7 @@ from typing import Generic, cast
 
 from ..errors import BatonError, OutcomeUnknown, Problem, Unreachable, from_problem, is_transient
 from ..values import MIB, Object, encode
-from .connection import Connection
+from .connection import Connection, NotHttp
 from .settings import Manager, Settings
 from .waiting import T, Waiter
 
@@ -24,6 +24,10 @@ _UNREACHABLE_TIMEOUT = 5.0
 _SEARCH_TIMEOUT = 0.5
 _SEARCH_EVERY = 60.0
 _CERTIFICATE_REFUSED = re.compile("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)")  # Among the reason codes of OpenSSL.
+_HUNG_UP = (ConnectionResetError, ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError)
+_NATIVE_PORT = "this is a port of Baton, but not its HTTP port, which is usually 8080"
+# The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service.
+_MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims"}
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 
@@ -49,6 +53,11 @@ class Pool(Generic[T]):
         self._idle.append((os.getpid(), item))
 
 
+def _close_idle(pool: Pool[Connection]) -> None:
+    while connection := pool.take():
+        connection.close()
+
+
 class Cluster:
     """May be shared by threads, event loops and forked processes."""
 
@@ -60,11 +69,12 @@ class Cluster:
         self._seek_at = 0.0
         self._search_at = 0.0 if settings.spread else math.inf
         self._searched: set[str] = set()
+        self.reached = False  # Baton has answered at one of the addresses.
+        self._wrong: set[Manager] = set()
 
     def close(self) -> None:
         for pool in list(self._pools.values()):
-            while connection := pool.take():
-                connection.close()
+            _close_idle(pool)
 
     def leave(self, manager: Manager) -> None:
         """Moves on to the next manager, unless another caller has already done so."""
@@ -82,7 +92,7 @@ class Cluster:
         try:
             rows = (await self.try_once(waiter, asked, "GET", "/managers", b"", 2 * _SEARCH_TIMEOUT)).get("managers", [])
         except BatonError as error:
-            self._search_at = self._search_at if is_transient(error) else math.inf
+            self._search_at = self._search_at if is_transient(error) or not self.reached else math.inf
             return
         deadline = monotonic() + _SEARCH_TIMEOUT
         for row in _random.sample(rows, len(rows)):
@@ -119,30 +129,58 @@ class Cluster:
             connection = pool.take(Connection.is_reusable) or await Connection.open(
                 waiter, manager, self.settings, min(timeout, _CONNECT_TIMEOUT))
         except OSError as error:
-            raise Unreachable(f"cannot connect to {manager}: {str(error) or 'the lookup of its name has timed out'}") from None
+            failure = Unreachable(f"cannot connect to {manager}: {str(error) or 'the lookup of its name has timed out'}")
+            raise await self._explain(waiter, manager, failure, error) from None
         try:
             status, data = await connection.exchange(waiter, method, path, headers, body, timeout + len(body) / MIB)
         except BaseException as error:
             connection.close()
+            if isinstance(error, OSError):
+                _close_idle(pool)  # A balancer that has forgotten this connection has also forgotten the older ones.
             # In TLS 1.3, a client learns only by reading that its handshake has failed.
             if isinstance(error, ssl.SSLError) and _CERTIFICATE_REFUSED.search(getattr(error, "reason", None) or ""):
-                raise Unreachable(f"{manager} refuses this client's certificate: {error}") from None
+                raise self._mistake(manager, Unreachable(f"{manager} refuses this client's certificate: {error}")) from None
             if isinstance(error, (OSError, ValueError)):
                 why = " (it has failed, or this is not its HTTP port, usually 8080)" if isinstance(error, ConnectionError) else ""
-                raise OutcomeUnknown(f"no answer from {manager}: {error}{why}") from None
+                raise await self._explain(waiter, manager, OutcomeUnknown(f"no answer from {manager}: {error}{why}"), error) from None
             raise
         pool.put(connection)
         if status == 204 and method == "DELETE":
             return {}
-        with suppress(ValueError):
+        is_outage = status in (408, 429) or (status >= 500 and status not in (501, 505))
+        try:
             match json.loads(data.decode()):
-                case dict(answer) if status < 300:
+                case dict(answer) if status < 300 and all(name in answer for start, name in _MEMBERS.items() if re.match(start, path)):
+                    self.reached = True
                     return answer
                 case {"code": _, "detail": _, "retryable": _} as problem:
+                    self.reached = True
                     raise from_problem(cast(Problem, problem))
+        except ValueError:
+            is_outage |= status < 300 and data[:1] in b"{"  # A proxy may have passed on only a part of Baton's answer.
         if status == 413:
             raise BatonError(f"a proxy at {manager} refuses a request of {len(body)} bytes as too large", code="too_large")
-        raise OutcomeUnknown(f"the answer of {manager} is not Baton's: status {status}, {data[:100].decode(errors='replace')!r}")
+        foreign = OutcomeUnknown(f"the answer of {manager} is not Baton's: status {status}, {data[:100].decode(errors='replace')!r}")
+        raise foreign if is_outage else self._mistake(manager, foreign)
+
+    async def _explain(self, waiter: Waiter, manager: Manager, failure: BatonError, cause: Exception) -> BatonError:
+        """Looks for a mistake behind a connection that has failed."""
+        if isinstance(cause, _HUNG_UP) and not self.reached and await Connection.is_native_port(waiter, manager):
+            return self._mistake(manager, Unreachable(f"cannot use {manager}: {_NATIVE_PORT}"))
+        if getattr(cause, "reason", None) in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE") and isinstance(failure, Unreachable):
+            return self._mistake(manager, Unreachable(f"{failure}: this port has no TLS, so use http://"))
+        refuses_tls = isinstance(cause, ssl.SSLError) and not isinstance(cause, _HUNG_UP) and isinstance(failure, Unreachable)
+        return self._mistake(manager, failure) if refuses_tls or isinstance(cause, NotHttp) else failure
+
+    def _mistake(self, manager: Manager, failure: BatonError) -> BatonError:
+        """A wrong address is final if all addresses are wrong. Once Baton has answered, the same signs mean an outage that will pass."""
+        if self.reached:
+            return failure
+        self._wrong.add(manager)
+        if not self._wrong.issuperset(self.managers):
+            return Unreachable(str(failure))
+        self._wrong.clear()
+        return Unreachable(f"{failure}. Check BATON_URL and BATON_TLS_DIR", retryable=False, cause="wrong_address")
 
     async def request(self, waiter: Waiter, method: str, path: str, body: object = None, *, repeatable: bool = True,
                       wait: int = 0, deadline: float = math.inf) -> Object:

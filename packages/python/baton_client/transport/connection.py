@@ -6,7 +6,8 @@ import re
 import socket
 import ssl
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import closing, suppress
+from dataclasses import replace
 from time import monotonic
 from typing import Any
 
@@ -21,6 +22,10 @@ _READ_SIZE = 65536
 _CONTENT_LENGTH = re.compile(rb"\ncontent-length:\s*(\d+)")
 _CHUNKED = re.compile(rb"\ntransfer-encoding:\s*chunked")
 _CLOSING = re.compile(rb"\nconnection:\s*close")
+
+
+class NotHttp(ValueError):
+    """The first bytes of an answer are those of another protocol."""
 
 
 class Connection:
@@ -58,10 +63,18 @@ class Connection:
             self._socket.connect(address)
         await self._wait(writing=True)
         if code := self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-            raise OSError(code, os.strerror(code))
+            raise OSError(code, getattr(socket, "errorTab", {}).get(code) or os.strerror(code))  # Windows has texts of its own.
         if tls:
             self._socket = secured = tls.wrap_socket(self._socket, server_hostname=self._manager.host, do_handshake_on_connect=False)
             await self._when_ready(secured.do_handshake, False)
+
+    @classmethod
+    async def is_native_port(cls, waiter: Waiter, manager: Manager) -> bool:
+        """Baton's other ports hang up on HTTP, like a proxy whose manager is down. But they answer a frame of a wrong version."""
+        with suppress(OSError), closing(await cls.open(waiter, replace(manager, tls=False), Settings(""), 0.5)) as connection:
+            await connection._when_ready(connection._socket.send, True, b"BTN\0\r\n\r\n")
+            return await connection._read(4) == b"BTN\1"
+        return False
 
     def close(self) -> None:
         """Sends nothing, so a forked child can close its copy without harm to the parent."""
@@ -82,9 +95,10 @@ class Connection:
             while unsent:
                 unsent = unsent[await self._when_ready(self._socket.send, True, unsent):]
         await self._wait(writing=False)
+        await self._receive()
+        if not b"http/1.".startswith(self._buffer[:7].lower()):
+            raise NotHttp(f"its answer is not HTTP, and begins with {bytes(self._buffer[:40])!r}")
         head = (await self._read_until(b"\r\n\r\n")).lower()
-        if not head.startswith(b"http/1."):
-            raise ValueError("the answer is not HTTP")
         answer = await self._read_body(head)
         if head.startswith(b"http/1.1") and not (unsent or self._buffer or _CLOSING.search(head)):
             self._reusable_until = monotonic() + _IDLE_MAX
@@ -124,7 +138,7 @@ class Connection:
 
     async def _receive(self) -> None:
         if not (data := await self._when_ready(self._socket.recv, False, _READ_SIZE)):
-            raise ConnectionError("the connection was closed")
+            raise ConnectionResetError("the connection was closed")
         self._buffer += data
 
     async def _when_ready(self, operation: Callable[..., T], writing: bool, *arguments: object) -> T:

@@ -27,6 +27,7 @@ const calls = {
   result: (id, timeout) => app.run(id).result({ timeout }),
   wait: (id, timeout) => app.run(id).wait({ timeout }),
   status: (id) => app.run(id).status(),
+  statuses_at_once: (id, count) => Promise.all(Array.from({ length: count }, () => app.run(id).status())),
   cancel: (id) => app.run(id).cancel(),
   signal: (id, name, value) => app.run(id).signal(name, value),
   find: async (queue, key) => (await app.find(queue, key))?.id,

@@ -65,6 +65,7 @@ CALLS = {
     "result": lambda task_id, timeout: app.run(task_id).result(timeout=timeout),
     "wait": lambda task_id, timeout: app.run(task_id).wait(timeout=timeout),
     "status": lambda task_id: app.run(task_id).status(),
+    "statuses_at_once": lambda task_id, count: list(ThreadPoolExecutor(count).map(lambda _: app.run(task_id).status(), range(count))),
     "cancel": lambda task_id: app.run(task_id).cancel(),
     "signal": lambda task_id, name, value: app.run(task_id).signal(name, value),
     "find": lambda queue, key: (run := app.find(queue, key)) and run.id,
