@@ -36,12 +36,17 @@ for (const [name, answer] of Object.entries({
 for (const [name, answer] of Object.entries({
   "a proxy's page": "HTTP/1.1 502 Bad Gateway\r\n\r\n<html>",
   "half an answer": 'HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{"tasks":[{"taskId":"1"}]}',
-  "another service's JSON": "HTTP/1.1 200 OK\r\n\r\n{}",
+  "half an answer without a length": 'HTTP/1.1 200 OK\r\n\r\n{"tasks":[',
 })) {
   test(`${name} leaves the outcome of a send unknown`, async (t) => {
     await assert.rejects((await appThatGets(t, answer)).declare("task").send(), OutcomeUnknown);
   });
 }
+
+test("another service's JSON shows that the address is wrong", async (t) => {
+  const app = await appThatGets(t, "HTTP/1.1 200 OK\r\n\r\n{}");
+  await assert.rejects(app.declare("task").send(), { code: "unavailable", causeCode: "wrong_address", retryable: false });
+});
 
 /** Managers that answer each request with what `answer(body, index)` returns, or not at all. */
 async function appWith(t, count, answer, options) {

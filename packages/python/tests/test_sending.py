@@ -42,7 +42,7 @@ def test_threads_and_their_event_loops_share_an_app(tasks):
 def test_the_error_for_a_port_that_is_not_http_names_the_likely_cause(cluster_url):
     with urlopen(f"{cluster_url}/api/v1/managers") as answer:
         app = App(json.load(answer)["managers"][0]["address"], send_timeout=2)
-    with raises("outcome_unknown", "not its HTTP port"):
+    with raises("unavailable", "not its HTTP port"):
         app.declare(queue="lost", name="lost")(lambda: None).send()
 
 
