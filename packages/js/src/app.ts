@@ -1,8 +1,8 @@
 // An app: the tasks that a program knows, and its way to a cluster.
 
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
-import { Job } from "./job.js";
-import { warn } from "./running/context.js";
+import { currentJob, type Job } from "./job.js";
+import { Log, type LogOptions } from "./running/log.js";
 import { MemoryBroker, type Testing } from "./running/memory.js";
 import { traceSend } from "./running/tracing.js";
 import { Worker, type WorkOptions } from "./running/worker.js";
@@ -23,11 +23,13 @@ import {
 import { forOutbox, transactionOf } from "./sending/transaction.js";
 import { Topic } from "./topic.js";
 import { CLOSED } from "./transport/cluster.js";
-import { type AppOptions, settingsOf } from "./transport/settings.js";
+import { type AppOptions as ConnectOptions, settingsOf } from "./transport/settings.js";
 import { BatonError, invalid, OutcomeUnknown } from "./values/errors.js";
 import { errorOf } from "./values/problems.js";
 import type { NewTask } from "./values/records.js";
-import { checkOptions } from "./values/values.js";
+import { checkOptions, segment } from "./values/values.js";
+
+export interface AppOptions extends ConnectOptions, LogOptions {}
 
 type NoInput = Record<string, never>;
 type WithSchema<Input, Output> = TaskOptions & { input: Schema<Input, Output> };
@@ -41,17 +43,25 @@ export class App {
   readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
   readonly #sends = new Set<Promise<unknown>>();
   readonly #workers: Worker[] = [];
-  readonly #handlers = new Handlers({
-    send: (calls) => this.#send(calls, false),
-    outcome: (id) => this.#broker.info(id, 0),
-    maxTasks: (queue) => this.#broker.maxTasks(queue),
-  });
+  readonly #handlers: Handlers;
   #broker: Broker;
   #closed = false;
 
   /** Opens nothing: connections are made when they are needed. */
   constructor(options: AppOptions = {}) {
-    this.#broker = this.#rest = new RestBroker(settingsOf(options));
+    const { logger, taskLogs, ...connectOptions } = options;
+    const log = new Log({ logger, taskLogs });
+    this.#broker = this.#rest = new RestBroker(settingsOf(connectOptions));
+    this.#handlers = new Handlers(
+      {
+        send: (calls) => this.#send(calls, false),
+        outcome: (id) => this.#broker.info(id, 0),
+        maxTasks: (queue) => this.#broker.maxTasks(queue),
+        queueAttempts: (queue) => this.#queueAttempts(queue),
+        warn: log.warn,
+      },
+      log,
+    );
     this.name = options.name;
     this.#schedules = new Schedules(options.name);
   }
@@ -99,7 +109,7 @@ export class App {
 
   /** @internal Like `syncSchedules`, but yields each name with its change as soon as the change is made. */
   syncEachSchedule(prune: boolean): AsyncIterable<[string, ScheduleChange]> {
-    return this.#schedules.sync(this.#broker.cluster, prune, warn);
+    return this.#schedules.sync(this.#broker.cluster, prune, this.#handlers.log.warn);
   }
 
   topic<Payload = unknown>(name: string): Topic<Payload> {
@@ -114,6 +124,21 @@ export class App {
   /** Wraps each call of a handler. The hook that was added first is the outermost. */
   aroundRun(hook: Hook<Job, unknown>): void {
     this.#handlers.hooks.push(hook);
+  }
+
+  /** Each worker awaits these hooks before it takes a task. If one throws, the worker does not start, and its `done` rejects. */
+  onWorkerStart(hook: () => unknown): void {
+    this.#handlers.startHooks.push(hook);
+  }
+
+  /** Each worker awaits these hooks after its last task. */
+  onWorkerStop(hook: () => unknown): void {
+    this.#handlers.stopHooks.push(hook);
+  }
+
+  /** The hook is called after a failed attempt that no other attempt will follow. */
+  onLastFailure(hook: (job: Job, error: unknown) => unknown): void {
+    this.#handlers.lastFailureHooks.push(hook);
   }
 
   /** Starts a worker, which runs until `stop()`, `app.close()`, SIGTERM or SIGINT. */
@@ -161,9 +186,14 @@ export class App {
     const { queue } = encode(task.call()); // A malformed option is refused here, and not at the first send.
     const addSchedule = this.#schedules.prepare(task.call(), { cron, zone, every, missed, overlap });
     this.#handlers.addTask({ name, queue, keepsResult, schema }, handler);
-    addSchedule?.();
-    if (addSchedule && this.#workers.length > 0) warn(`the worker may miss the schedule of ${name}: define its task before app.work()`);
+    if (addSchedule?.() && this.#workers.length > 0)
+      this.#handlers.log.warn(`the worker may miss the schedule of ${name}: define its task before app.work()`);
     return task;
+  }
+
+  async #queueAttempts(queue: string): Promise<number> {
+    const request = { method: "GET", path: `/queues/${segment(queue)}` } as const;
+    return (await this.#broker.cluster.ask<{ settings: { maxAttempts: number } }>(request, { timeout: 5 })).settings.maxAttempts;
   }
 
   readonly #sendOne = async <Result>(call: Call<Result>) => (await this.#send([call], false))[0] as Run<Result>;
@@ -193,7 +223,7 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
     if (schema) await validate(schema, JSON.parse(task.payload), (reason) => invalid(`cannot send ${name}: ${reason}`));
     if (Object.keys(headers).length > 0) task.headers = headers;
   }
-  const { sends, step } = Job.currentSends();
+  const { sends, step } = currentJob()?.currentSends() ?? {};
   const counted = tasks.every((task) => task.withCompletion) ? 0 : 1; // A postponement discards such children.
   sends?.count(step, counted);
   const tx = transactionOf(calls);

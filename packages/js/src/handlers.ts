@@ -1,22 +1,28 @@
 // An app's handlers: finds the handler for a claim, and calls it with a job, inside the hooks.
 import { inspect } from "node:util";
+import { Definitions } from "./definitions.js";
 import { Job } from "./job.js";
 import type { Attempt, Runner } from "./running/attempt.js";
-import { warn } from "./running/context.js";
+import { unlogged } from "./running/console.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
+import type { Log } from "./running/log.js";
 import { traceRun } from "./running/tracing.js";
 import { type Schema, validate } from "./sending/task.js";
-import { GiveUp, invalid } from "./values/errors.js";
-import { type Claim, decodeEvent, type Ending, hasSteps } from "./values/records.js";
+import { GiveUp, invalid, TimeoutError } from "./values/errors.js";
+import { warnOfLargeIntegers } from "./values/json.js";
+import { type Claim, decodeEvent, describe, type Ending, hasSteps } from "./values/records.js";
 import { fromStored, isRecord } from "./values/values.js";
 import type { Client } from "./workflows/children.js";
 import { TaskState } from "./workflows/task-state.js";
 
 const EVENT_NAME = /^(.+)@(\d+)( deleted)?$/;
+const DEFAULT_ATTEMPTS = 5;
 
 export type Handler<Input, Result> = (input: Input, job: Job) => Result | PromiseLike<Result>;
 /** A hook must call `next` once. What `next` returns is passed on, whatever the hook returns. */
 export type Hook<Subject, Value> = (subject: Subject, next: () => Promise<Value>) => unknown;
+/** `queueAttempts` asks for the setting of a queue, for daemons that do not put it into a claim. */
+type AppAccess = Client & { queueAttempts(queue: string): Promise<number> };
 type Definition = { name: string; queue: string; keepsResult: boolean; schema?: Schema };
 type Served = Definition & { handler: Handler<never, unknown> };
 
@@ -35,34 +41,40 @@ export async function through<S, V>(hooks: Hook<S, V>[], subject: S, action: () 
 
 export class Handlers implements Runner {
   readonly hooks: Hook<Job, unknown>[] = [];
+  readonly startHooks: (() => unknown)[] = [];
+  readonly stopHooks: (() => unknown)[] = [];
+  readonly lastFailureHooks: ((job: Job, error: unknown) => unknown)[] = [];
+  readonly log: Log;
   readonly queues = new Set<string>();
   readonly workers = new Set<object>();
   readonly #tasks = new Map<string, Served | undefined>();
-  readonly #subscribers: Served[] = [];
-  readonly #client: Client;
+  readonly #subscribers = new Map<string, Served>();
+  readonly #definitions: Definitions;
+  readonly #client: AppAccess;
 
-  constructor(client: Client) {
+  constructor(client: AppAccess, log: Log) {
     this.#client = client;
+    this.#definitions = new Definitions(log.warn);
+    this.log = log;
   }
 
   addTask(task: Definition, handler?: Served["handler"]): void {
     if (typeof task.name !== "string" || !task.name) throw invalid("a task needs a name");
-    if (this.#tasks.has(task.name)) throw invalid(`this app already has a task named ${inspect(task.name)}`);
+    this.#definitions.add(`a task named ${inspect(task.name)}`, handler);
     this.#tasks.set(task.name, handler && { ...task, handler });
     if (handler) this.#addQueue(task.queue);
   }
 
   addSubscriber(subscriber: Served): void {
-    if (this.#subscribers.some(({ name, queue }) => name === subscriber.name && queue === subscriber.queue)) {
-      throw invalid(`topic ${subscriber.name} already has a handler for queue ${subscriber.queue}`);
-    }
-    this.#subscribers.push(subscriber);
+    const what = `a handler of topic ${subscriber.name} for queue ${subscriber.queue}`;
+    this.#definitions.add(what, subscriber.handler);
+    this.#subscribers.set(what, subscriber);
     this.#addQueue(subscriber.queue);
   }
 
   #addQueue(queue: string): void {
     const late = this.workers.size > 0 && !this.queues.has(queue);
-    if (late) warn(`the running worker does not serve queue ${queue}: define its tasks before app.work()`);
+    if (late) this.log.warn(`the running worker does not serve queue ${queue}: define its tasks before app.work()`);
     this.queues.add(queue);
   }
 
@@ -70,44 +82,92 @@ export class Handlers implements Runner {
     return this.#tasks.get(name) !== undefined;
   }
 
-  /** To the hooks, a suspension looks like a return. */
   async run(attempt: Attempt): Promise<Ending> {
-    const { claim } = attempt;
-    const state = new TaskState(attempt, this.#client);
-    const job = new Job(attempt, this.#client, state);
+    const { served, state, job } = this.#prepare(attempt);
+    let ending: Ending;
+    let error: unknown;
     try {
-      const { served, event } = this.#find(claim);
-      if (!served) return endingOfUnknown(attempt);
-      let suspension: Ending | undefined;
-      const call = async () => {
-        let input = event ?? fromStored(claim.payload || undefined, claim.payloadBase64) ?? {};
-        if (!isRecord(input)) throw new GiveUp("the payload is not a JSON object");
-        if (served.schema) input = (await validate(served.schema, input, (reason) => new GiveUp(reason))) as object;
-        const outcome = await attempt.call(async () => {
-          if (hasSteps(claim)) await state.asWorkflow().resume();
-          return await served.handler(input as never, job);
-        });
-        if (state.workflow) suspension = await state.workflow.finish("error" in outcome ? outcome : undefined);
-        if (suspension) return undefined;
-        if ("error" in outcome) throw outcome.error;
-        return outcome.value;
-      };
-      const hooked = this.hooks.length > 0 ? () => through(this.hooks, job, call) : call;
-      const result = await attempt.enter(job, () => traceRun(claim, hooked));
-      if (suspension) return suspension;
-      return served.keepsResult ? endingOfResult(result) : { op: "complete" };
-    } catch (error) {
-      return endingOfError(error, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
-    } finally {
-      attempt.end();
+      ending = served ? await this.#call(served, attempt, state, job) : endingOfUnknown(attempt, this.log.warn);
+    } catch (thrown) {
+      error = thrown;
+      ending = endingOfError(thrown, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
     }
+    if (attempt.lost && attempt.stopped) {
+      const { reason } = attempt.signal;
+      error = error === reason ? reason : Object.assign(new TimeoutError(reason.message), { cause: error });
+      ending = attempt.stopped;
+    }
+    if (ending.op === "fail" && (attempt.stopped || !attempt.lost))
+      await this.report(attempt, ending, error ?? new Error(ending.reason), job);
+    attempt.end();
+    return ending;
+  }
+
+  #prepare(attempt: Attempt): { served: Served | undefined; state: TaskState; job: Job } {
+    const { claim } = attempt;
+    const { served, event } = this.#find(claim);
+    const state = new TaskState(attempt, this.#client);
+    const job = new Job(attempt, this.#client, state, event ?? fromStored(claim.payload || undefined, claim.payloadBase64) ?? {});
+    if (!this.log.taskLogs) unlogged.add(job);
+    return { served, state, job };
+  }
+
+  /** To the hooks, a suspension looks like a return. */
+  async #call(served: Served, attempt: Attempt, state: TaskState, job: Job): Promise<Ending> {
+    const { claim } = attempt;
+    warnOfLargeIntegers(claim.payload, `the input of ${describe(claim)}`, this.log.warn);
+    let suspension: Ending | undefined;
+    const call = async () => {
+      if (!isRecord(job.input)) throw new GiveUp("the payload is not a JSON object");
+      const input = served.schema ? await validate(served.schema, job.input, (reason) => new GiveUp(reason)) : job.input;
+      const outcome = await attempt.call(async () => {
+        if (hasSteps(claim)) await state.asWorkflow().resume();
+        return await served.handler(input as never, job);
+      });
+      if (state.workflow) suspension = await state.workflow.finish("error" in outcome ? outcome : undefined);
+      if (suspension) return undefined;
+      if ("error" in outcome) throw outcome.error;
+      if (attempt.stopped) throw attempt.signal.reason;
+      return outcome.value;
+    };
+    const hooked = this.hooks.length > 0 ? () => through(this.hooks, job, call) : call;
+    const result = await attempt.enter(job, () => traceRun(claim, hooked));
+    if (suspension) return suspension;
+    return served.keepsResult ? endingOfResult(result) : { op: "complete" };
+  }
+
+  async report(attempt: Attempt, ending: Ending, error: unknown, job?: Job): Promise<void> {
+    if (ending.op === "fail") attempt.reported ??= this.#report(attempt, ending, error, job ?? this.#prepare(attempt).job);
+    await attempt.reported;
+  }
+
+  async #report(attempt: Attempt, { reason, dead }: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
+    const log = (text: string, thrown: unknown) => {
+      const stored = this.log.error(text, thrown, !attempt.inWorker);
+      if (stored) attempt.log(stored, "stderr");
+    };
+    log(`${describe(attempt.claim)} failed: ${reason.slice(0, 500)}`, error);
+    if (this.lastFailureHooks.length === 0 || !(dead || (await this.#isLast(attempt)))) return;
+    for (const hook of this.lastFailureHooks) {
+      try {
+        await attempt.enter(job, () => hook(job, error));
+      } catch (mistake) {
+        log(`a hook of onLastFailure failed for ${describe(attempt.claim)}`, mistake);
+      }
+    }
+  }
+
+  async #isLast({ claim, counts: { failures, expiries = 0 } }: Attempt): Promise<boolean> {
+    const known = claim.attemptLimit ?? claim.maxAttempts ?? claim.maxTotalAttempts;
+    const limit = known ?? (await this.#client.queueAttempts(claim.queue).catch(() => DEFAULT_ATTEMPTS));
+    return failures + 1 >= limit || failures + expiries + 1 >= (claim.maxTotalAttempts ?? Infinity);
   }
 
   #find(claim: Claim): { served?: Served; event?: object } {
     const [title = "", topic, offset] = EVENT_NAME.exec(claim.taskName ?? "") ?? [];
     // A long name of a topic is cut, so that the task's name fits into 200 bytes.
     const isTopic = (name: string) => name === topic || (Buffer.byteLength(title) > 196 && name.startsWith(`${topic}`));
-    const served = this.#subscribers.find(({ name, queue }) => queue === claim.queue && isTopic(name));
+    const served = [...this.#subscribers.values()].find(({ name, queue }) => queue === claim.queue && isTopic(name));
     if (!served) return { served: this.#tasks.get(claim.taskType ?? "") };
     const { taskType: subject, orderKey: entity, tombstone: deleted, payload, payloadBase64 } = claim;
     return { served, event: decodeEvent({ offset: Number(offset), subject, entity, deleted, payload, payloadBase64 }) };

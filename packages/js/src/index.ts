@@ -1,14 +1,14 @@
 // `baton-client`: all that the package offers to an application.
-export { App } from "./app.js";
+export { App, type AppOptions } from "./app.js";
 export type { Handler, Hook } from "./handlers.js";
 export { currentJob, type Job } from "./job.js";
+export type { Logger } from "./running/log.js";
 export type { Testing } from "./running/memory.js";
 export type { Worker, WorkOptions } from "./running/worker.js";
 export { Run, SendManyError, type WaitOptions } from "./sending/run.js";
 export type { ScheduleChange } from "./sending/schedules.js";
 export type { Call, Outgoing, ScheduleOptions, Schema, SendOptions, Task, TaskOptions, Transaction } from "./sending/task.js";
 export type { ReadOptions, Topic } from "./topic.js";
-export type { AppOptions } from "./transport/settings.js";
 export {
   BatonError,
   ChildFailed,
@@ -25,5 +25,6 @@ export {
   TaskFailed,
   TimeoutError,
 } from "./values/errors.js";
+export type { Json } from "./values/json.js";
 export type { PublishOptions, Status, TaskInfo, TopicEvent } from "./values/records.js";
 export { verifyWebhook, type WebhookHeaders } from "./values/webhooks.js";

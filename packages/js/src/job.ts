@@ -1,18 +1,19 @@
 // A job: one attempt at a task, as its handler sees it.
-import { format } from "node:util";
+import { format, TextEncoder } from "node:util";
 import type { Attempt } from "./running/attempt.js";
 import { currentContext } from "./running/context.js";
 import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
 import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
-import { type Duration, invalid } from "./values/errors.js";
+import { BatonError, type Duration, invalid } from "./values/errors.js";
+import type { Json } from "./values/json.js";
 import { checkName, digestOf } from "./values/values.js";
 import type { Client } from "./workflows/children.js";
 import type { TaskState } from "./workflows/task-state.js";
 
 const PROGRESS_BYTES_MAX = 200;
 
-type ResultOf<Given> = Given extends Call<infer Result> ? Result : never;
+type ResultOf<Given> = Given extends Call<infer Result> ? Json<Result> : never;
 type ResultsOf<Calls> = { -readonly [I in keyof Calls]: ResultOf<Calls[I]> };
 
 export class Job {
@@ -26,12 +27,14 @@ export class Job {
   /** The fencing token, which grows with each claim of the task. Compare tokens as BigInt. */
   readonly token: string;
   readonly headers: Readonly<Record<string, string>>;
+  /** The task's input as it was sent, before a schema has read it, or the event of a topic. */
+  readonly input: unknown;
   readonly #attempt: Attempt;
   readonly #client: Client;
   readonly #state: TaskState;
 
   /** @internal */
-  constructor(attempt: Attempt, client: Client, state: TaskState) {
+  constructor(attempt: Attempt, client: Client, state: TaskState, input: unknown) {
     const { claim } = attempt;
     this.id = claim.taskId;
     this.name = claim.taskType ?? "";
@@ -40,15 +43,22 @@ export class Job {
     this.failures = claim.failures;
     this.token = claim.token;
     this.headers = claim.headers ?? {};
+    this.input = input;
     this.#attempt = attempt;
     this.#client = client;
     this.#state = state;
   }
 
-  /** @internal The sends of the attempt that the running code belongs to, and the step that it is in. */
-  static currentSends(): { sends?: HandlerSends; step?: string | undefined } {
-    const job = currentJob();
-    return job ? { sends: job.#attempt.sends, step: job.#state.workflow?.stepName } : {};
+  /** @internal The sends of this attempt, and the step that the running code is in. Another copy of the package may call this. */
+  currentSends(): { sends: HandlerSends; step: string | undefined } {
+    return { sends: this.#attempt.sends, step: this.#state.workflow?.stepName };
+  }
+
+  /** Identifies the task across clusters and restores, which `id` does not. It is the value to deduplicate by. */
+  get uid(): string {
+    const { uid } = this.#attempt.claim;
+    if (uid) return uid;
+    throw new BatonError("unsupported_version", "job.uid needs feature level 8: upgrade the daemons, and then raise the cluster's level");
   }
 
   /** The time for which a schedule has made this run, or null. It is read from the run's name, NAME@TIME. */
@@ -67,7 +77,7 @@ export class Job {
     return this.#attempt.lost;
   }
 
-  /** Aborts when the claim is lost, with ClaimLost, or at the time limit with TimeoutError. */
+  /** Aborts with TimeoutError at the time limit, and with ClaimLost when the claim is lost or the drain is over. */
   get signal(): AbortSignal {
     return this.#attempt.signal;
   }
@@ -101,7 +111,7 @@ export class Job {
   }
 
   /** Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once. */
-  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Result> {
+  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Json<Result>> {
     return this.#state.asWorkflow().guard((workflow) => workflow.step(name, action));
   }
 
@@ -129,6 +139,5 @@ export class Job {
 
 /** The job whose handler has called this function, however indirectly. */
 export function currentJob(): Job | undefined {
-  const context = currentContext();
-  return context instanceof Job ? context : undefined;
+  return currentContext() as Job | undefined;
 }

@@ -1,6 +1,7 @@
 // `baton-client/testing`: a real cluster for an application's own tests.
 import { spawn } from "node:child_process";
 import { BatonError } from "./values/errors.js";
+import { clearTimeout, setTimeout } from "./values/timers.js";
 import { checkOptions } from "./values/values.js";
 
 const START_TIMEOUT_MS = 60_000;

@@ -4,6 +4,7 @@ import type { Handler, Handlers } from "./handlers.js";
 import type { Broker } from "./sending/broker.js";
 import type { Request } from "./transport/connection.js";
 import type { Duration } from "./values/errors.js";
+import { warnOfLargeIntegers } from "./values/json.js";
 import { decodeEvent, type PublishOptions, type StoredEvent, type TopicEvent } from "./values/records.js";
 import { checkOptions, segment, toJson } from "./values/values.js";
 
@@ -41,7 +42,10 @@ export class Topic<Payload = unknown> {
     const patterns = [match].flat().map((pattern) => `&match=${segment(pattern)}`);
     for (let place = `from=${segment(start instanceof Date ? start.toJSON() : String(start))}`; ;) {
       const page = await this.#ask<Page>("GET", `/events?${place}${patterns.join("")}`);
-      yield* page.events.map(decodeEvent<Payload>);
+      for (const event of page.events) {
+        warnOfLargeIntegers(event.payload, `event ${event.offset} of topic ${this.name}`, this.#handlers.log.warn);
+        yield decodeEvent<Payload>(event);
+      }
       if (page.caughtUp) return;
       place = `cursor=${segment(page.cursor)}`;
     }

@@ -1,15 +1,19 @@
 // One attempt at a task: its claim, what it reports, and whether it still counts.
+import { AsyncResource } from "node:async_hooks";
 import { type BatonError, ClaimLost } from "../values/errors.js";
 import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
+import type { Log } from "./log.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
 
 /** What starts attempts: a worker, or `app.testing()`. It answers each checkpoint with `attempt.saved()`, in their order. */
 export interface Host {
   update(attempt: Attempt, update: Update): void;
+  /** It is true for a worker. */
+  readonly isWorker?: boolean;
   /** Takes in the news of lost claims without waiting for the event loop. */
   refresh?(): void;
 }
@@ -19,25 +23,47 @@ export interface Runner {
   readonly queues: ReadonlySet<string>;
   /** The running workers that took `queues` as it was at their start. */
   readonly workers: Set<object>;
+  readonly log: Log;
+  readonly startHooks: readonly (() => unknown)[];
+  readonly stopHooks: readonly (() => unknown)[];
   serves(name: string): boolean;
   /** Never throws. */
   run(attempt: Attempt): Promise<Ending>;
+  /** Logs an ending that is a failure, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */
+  report(attempt: Attempt, ending: Ending, error: unknown): Promise<void>;
 }
 
 export class Attempt {
   readonly claim: Claim;
   readonly sends: HandlerSends;
+  /** How the attempt ends whatever its handler does, once it was stopped at its time limit or at the end of a drain. */
+  stopped: Ending | undefined;
+  /** Resolves when the attempt's failure has been reported. */
+  reported: Promise<void> | undefined;
+  /** The task's counts before this attempt. A saved step resets them. */
+  counts: { failures: number; expiries?: number };
   readonly #host: Host;
   readonly #saves: ((error?: BatonError) => void)[] = [];
   #abort: AbortController | undefined;
   #context: Context | undefined;
   #settleHandler: ((outcome: HandlerOutcome) => void) | undefined;
   #ended = false;
+  #holdsClaim = true;
 
   constructor(claim: Claim, host: Host) {
     this.claim = claim;
     this.sends = new HandlerSends(claim);
+    this.counts = claim;
     this.#host = host;
+  }
+
+  get inWorker(): boolean {
+    return this.#host.isWorker ?? false;
+  }
+
+  /** Unlike `lost`, this stays as it is during the grace period after a stop. */
+  get holdsClaim(): boolean {
+    return !this.lost || this.#holdsClaim;
   }
 
   get lost(): boolean {
@@ -55,10 +81,10 @@ export class Attempt {
     return this.#ended && this.#saves.length === 0;
   }
 
-  /** Runs the action in the context, where the listeners of `signal` will run too. */
+  /** Runs the action in the context, where the listeners of `signal` will run too. What it enters into a storage ends with it. */
   enter<T>(context: Context, action: () => T): T {
     this.#context = context;
-    return inContext(context, action);
+    return new AsyncResource("BatonAttempt").runInAsyncScope(() => inContext(context, action));
   }
 
   /** Returns what the handler returns or throws, unless `abandon()` comes first. */
@@ -96,13 +122,25 @@ export class Attempt {
       this.#saves.push((error) => (error ? reject(error) : resolve()));
       this.update({ op: "checkpoint", ...save });
     });
+    if (save.step) this.counts = { failures: 0 };
   }
 
   saved(problem?: Problem): void {
     this.#saves.shift()?.(problem && errorOf(problem));
   }
 
+  /** Tells the handler to stop. The claim is kept for the grace period. */
+  stop(reason: BatonError, ending: Ending): void {
+    if (this.#holdsClaim) this.stopped ??= ending;
+    this.#interrupt(reason);
+  }
+
   lose(reason: BatonError): void {
+    this.#holdsClaim = false;
+    this.#interrupt(reason);
+  }
+
+  #interrupt(reason: BatonError): void {
     for (const settle of this.#saves.splice(0)) settle(new ClaimLost(reason.message));
     this.#abort ??= new AbortController();
     inContext(this.#context, () => this.#abort?.abort(reason));

@@ -1,14 +1,13 @@
 // Turns what a handler returns or throws into the operation that ends its claim.
-import { inspect, types } from "node:util";
+import { inspect } from "node:util";
 import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
+import type { Warn } from "../values/json.js";
 import { type Ending, hasSteps } from "../values/records.js";
 import { secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
-import { warn } from "./context.js";
+import { ERROR_LENGTH_MAX, isError, stacksOf } from "./log.js";
 
 const DAY = 86400;
-const ERROR_LENGTH_MAX = 65536;
-const CAUSES_MAX = 32;
 /** A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones. */
 const MEMORY_FULL_DELAY = 60;
 
@@ -41,10 +40,8 @@ export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (erro
       return { op: "release", delay: MEMORY_FULL_DELAY, memoryFull: true };
     }
     const delay = error instanceof Retry && error.delay !== undefined ? secondsLeft(error.delay, "the delay") : undefined;
-    const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
-    attempt.log(trace, "stderr");
     const dead = isFinal(error);
-    const summary = error instanceof Error || types.isNativeError(error) ? String(error) : trace;
+    const summary = isError(error) ? String(error) : stacksOf(thrown);
     const reason = prefixOf(error) + ((dead && error.message) || summary);
     return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
   } catch (mistake) {
@@ -52,20 +49,8 @@ export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (erro
   }
 }
 
-/** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */
-function stacksOf(thrown: unknown): string {
-  const found = new Set([thrown]);
-  const stacks: string[] = [];
-  for (const error of found) {
-    const { stack, message, cause, errors } = Object(error);
-    stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
-    for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
-  }
-  return stacks.join("\nCaused by: ");
-}
-
 /** During a deployment, a newer worker may soon know the type. */
-export function endingOfUnknown(attempt: Attempt): Ending {
+export function endingOfUnknown(attempt: Attempt, warn: Warn): Ending {
   const { taskId, taskType = "", runAt, createdAt, delay = 0 } = attempt.claim;
   const dueAt = Math.max(Date.parse(runAt ?? createdAt), Date.parse(createdAt) + delay * 1000);
   const dueFor = (Date.now() - dueAt) / 1000 || 0;

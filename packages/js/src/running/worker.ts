@@ -1,19 +1,25 @@
 // A worker: runs handlers on the application's event loop, for the claims that its keeper thread gets and keeps.
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
+import tls from "node:tls";
 import { MessageChannel, type MessagePort, receiveMessageOnPort, Worker as Thread } from "node:worker_threads";
 import type { Schedules } from "../sending/schedules.js";
 import { Cluster } from "../transport/cluster.js";
 import type { Settings } from "../transport/settings.js";
 import { ClaimLost, type Duration, invalid } from "../values/errors.js";
 import { errorOf } from "../values/problems.js";
-import type { Ending } from "../values/records.js";
-import { checkOptions, now, seconds } from "../values/values.js";
+import { type Claim, describe, type Ending } from "../values/records.js";
+import { setImmediate, sleep } from "../values/timers.js";
+import { checkOptions, seconds } from "../values/values.js";
 import { Attempt, type Host, type Runner } from "./attempt.js";
-import { copyConsoleToLogs, warn } from "./context.js";
+import { copyConsoleToLogs } from "./console.js";
 import { newGate, tryStart } from "./keeper/gate.js";
-import { type FromKeeper, type KeeperData, keyOf, type ToKeeper } from "./keeper/messages.js";
+import { type FromKeeper, type KeeperData, keyOf, type ToKeeper, type Trust } from "./keeper/messages.js";
 import { keeperSource } from "./keeper-source.js";
+import { stopAtSignals } from "./signals.js";
+
+const INTERRUPTIONS_MAX = 1000;
 
 export interface WorkOptions {
   /** How many handlers may run at once, from 1 (the default) to 1,024. */
@@ -24,9 +30,16 @@ export interface WorkOptions {
   lease?: Duration | undefined;
   /** How long handlers may go on once the worker is told to stop. The default is 30 s. */
   drain?: Duration | undefined;
+  /** How long a handler keeps its claim after `job.signal` has aborted at its time limit or at the end of the drain. The default is 5 s. */
+  grace?: Duration | undefined;
+  /** An address such as "0.0.0.0:8081", at which the worker answers HTTP requests with 200 if it is healthy, and else with 503. */
+  health?: string | undefined;
   /** No other worker may have it. The default is made of the host, the process id and a random part. */
   name?: string | undefined;
 }
+
+/** The worker whose hook is running. */
+const inHook = new AsyncLocalStorage<Worker>();
 
 export class Worker {
   readonly name: string;
@@ -34,6 +47,7 @@ export class Worker {
   readonly done: Promise<void>;
   readonly #handlers: Runner;
   readonly #host: Host = {
+    isWorker: true,
     update: (attempt, update) => this.#tell({ kind: "update", key: keyOf(attempt.claim), update }),
     refresh: () => this.#refresh(),
   };
@@ -41,6 +55,12 @@ export class Worker {
   readonly #drain: number;
   readonly #attempts = new Map<string, Attempt>();
   readonly #gate = newGate();
+  /** Attempts start in the scope of `app.work()`, and not in that of the handler which has happened to take in their claims. */
+  readonly #scope = new AsyncResource("BatonWorker");
+  /** The reports of failures that no running attempt awaits. */
+  readonly #reports = new Set<Promise<void>>();
+  /** The interruptions that were logged lately. Each later claim of a task counts them again. */
+  readonly #interruptions = new Set<string>();
   #nextNumber = 0n;
   #unstarted = 0;
   #stopping = false;
@@ -48,7 +68,7 @@ export class Worker {
 
   /** @internal */
   constructor(options: WorkOptions, settings: Settings, handlers: Runner, schedules: Schedules) {
-    checkOptions(options, ["concurrency", "queues", "lease", "drain", "name"]);
+    checkOptions(options, ["concurrency", "queues", "lease", "drain", "grace", "health", "name"]);
     const { concurrency = 1, queues = [...handlers.queues] } = options;
     if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 1024) {
       throw invalid("concurrency must be a whole number from 1 to 1,024");
@@ -57,38 +77,63 @@ export class Worker {
     const lease = options.lease === undefined ? undefined : seconds(options.lease, "lease");
     this.name = options.name ?? `${hostname()}-${process.pid}-${randomBytes(3).toString("hex")}`;
     this.#drain = seconds(options.drain ?? 30, "drain");
+    const grace = seconds(options.grace ?? 5, "grace");
+    const health = options.health === undefined ? undefined : addressOf(options.health);
+    const authorities = settings.urls.some((url) => url.startsWith("https")) ? (tls as Trust).getCACertificates?.() : undefined;
     this.#handlers = handlers;
     const { port1, port2: port } = new MessageChannel();
     this.#port = port1.on("message", (message: FromKeeper) => this.#receive(message));
     const claimant = { queues, worker: this.name, lease };
-    const cluster = new Cluster(settings);
-    this.done = this.#runKeeper({ port, gate: this.#gate, settings, concurrency, claimant }).finally(() => cluster.close());
-    void schedules.createMissing(cluster, warn);
     if (!options.queues) handlers.workers.add(this);
-    copyConsoleToLogs();
+    if (handlers.log.taskLogs) copyConsoleToLogs();
+    this.done = this.#work({ port, gate: this.#gate, settings, concurrency, claimant, grace, health, authorities }, schedules);
   }
 
   /** Takes nothing new, lets the handlers finish for the time of `drain`, and gives the remaining tasks back. */
   stop({ drain = this.#drain }: { drain?: Duration } = {}): Promise<void> {
     this.#tell({ kind: "stop", drain: seconds(drain, "drain") });
     this.#stopping = true;
-    return this.done;
+    return inHook.getStore() === this ? Promise.resolve() : this.done; // A hook may call app.close().
+  }
+
+  async #work(workerData: KeeperData, schedules: Schedules): Promise<void> {
+    const { log, startHooks, stopHooks } = this.#handlers;
+    const cluster = new Cluster(workerData.settings);
+    let endListening: (() => void) | undefined;
+    try {
+      for (const hook of startHooks) await inHook.run(this, hook);
+      endListening = stopAtSignals((signal, again) => {
+        const stopped = this.stop(again ? { drain: 0 } : {});
+        log.warn(`${signal}: the worker takes no new task, and ${again ? "gives back" : "drains"} those that run`);
+        return stopped;
+      });
+      void schedules.createMissing(cluster, log.warn);
+      await this.#runKeeper(workerData);
+      for (const hook of stopHooks) {
+        await inHook.run(this, async () => hook()).catch((error) => log.error("a hook of onWorkerStop failed", error));
+      }
+      if (this.#failure) throw this.#failure;
+    } finally {
+      endListening?.();
+      this.#handlers.workers.delete(this);
+      this.#port.close();
+      cluster.close();
+    }
   }
 
   async #runKeeper(workerData: KeeperData): Promise<void> {
     // Without the application's flags and NODE_OPTIONS, its loaders and preloaded modules stay out of the thread.
-    const thread = new Thread(keeperSource, { eval: true, workerData, transferList: [workerData.port], execArgv: [], env: {} });
+    const { NODE_OPTIONS: _options, ...env } = process.env;
+    const thread = new Thread(keeperSource, { eval: true, workerData, transferList: [workerData.port], execArgv: [], env });
     thread.on("error", (error) => {
       this.#failure = error;
     });
-    if (workers.add(this).size === 1) for (const signal of SIGNALS) process.prependListener(signal, onSignal);
     await new Promise((resolve) => thread.on("exit", resolve));
-    workers.delete(this);
-    this.#handlers.workers.delete(this);
-    if (workers.size === 0) for (const signal of SIGNALS) process.off(signal, onSignal);
     this.#refresh();
     for (const attempt of this.#attempts.values()) attempt.lose(new ClaimLost("the worker has stopped"));
-    if (this.#failure) throw this.#failure;
+    // A hook of onLastFailure that hangs must not keep the worker from stopping.
+    const late = sleep(1000 * workerData.grace, undefined, { ref: false });
+    await Promise.race([Promise.all(this.#reports), late]);
   }
 
   #refresh(): void {
@@ -104,27 +149,48 @@ export class Worker {
         this.#attempts.set(key, attempt);
         this.#unstarted++;
         // In a callback of its own, a quick handler reports its ending before the next one can block the event loop.
-        setImmediate(() => this.#run(key, attempt));
+        this.#scope.runInAsyncScope(() => setImmediate(() => this.#run(key, attempt)));
       }
     } else if (message.kind === "warning") {
-      warn(message.text);
+      this.#handlers.log.warn(message.text);
+    } else if (message.kind === "refused") {
+      const attempt = new Attempt(message.claim, this.#host);
+      this.#report(attempt, message.ending, new Error(message.ending.reason));
+    } else if (message.kind === "interrupt") {
+      this.#attempts.get(message.key)?.stop(errorOf(message.problem), message.ending);
     } else if (message.kind === "stopped") {
       this.#failure = message.problem && errorOf(message.problem);
     } else {
       const attempt = this.#attempts.get(message.key);
       if (message.kind === "saved") attempt?.saved(message.problem);
       else attempt?.lose(errorOf(message.problem));
+      if (message.kind === "lost" && attempt?.stopped) this.#report(attempt, attempt.stopped, attempt.signal.reason);
       if (message.kind === "lost" || attempt?.settled) this.#attempts.delete(message.key);
     }
+  }
+
+  #report(attempt: Attempt, ending: Ending, error: unknown): void {
+    const report = this.#handlers.report(attempt, ending, error).finally(() => this.#reports.delete(report));
+    this.#reports.add(report);
+  }
+
+  /** A process that has died could log nothing, so the process that gets its task does so. */
+  #logInterruption(claim: Claim): void {
+    const key = `${claim.taskId} ${claim.expiries} ${claim.checkpoint?.length}`;
+    if (this.#interruptions.has(key)) return;
+    if (this.#interruptions.size === INTERRUPTIONS_MAX) this.#interruptions.clear();
+    this.#interruptions.add(key);
+    const cause = "its worker has crashed, was killed, or has lost the cluster for longer than the lease";
+    const error = new ClaimLost(`an attempt at ${claim.taskType ?? claim.queue} was interrupted: ${cause}`);
+    this.#handlers.log.error(`${describe(claim)} runs again after an interrupted attempt (${claim.expiries} so far)`, error);
   }
 
   async #run(key: string, attempt: Attempt): Promise<void> {
     this.#unstarted--;
     const skipped = this.#stopping || !tryStart(this.#gate, this.#nextNumber++) || attempt.lost;
+    if (attempt.claim.expiries && !skipped) this.#logInterruption(attempt.claim);
     const ending: Ending = skipped ? { op: "release", started: false } : await this.#handlers.run(attempt);
     this.#tell({ kind: "end", key, ending, more: this.#unstarted > 0 });
-    const { taskId, taskType = "" } = attempt.claim;
-    if (ending.op === "fail" && !attempt.lost) warn(`task ${taskId} (${taskType}) failed: ${ending.reason.slice(0, 500)}`);
     if (skipped || attempt.settled) this.#attempts.delete(key);
   }
 
@@ -133,25 +199,8 @@ export class Worker {
   }
 }
 
-const SIGNALS = ["SIGTERM", "SIGINT"] as const;
-const workers = new Set<Worker>();
-let signalledAt: number | undefined;
-
-/** The package signal-exit (versions 3 and 4) listens too, but ends the process only if nobody else does. */
-function passiveListeners(): number {
-  const emitters = [Reflect.get(process, "__signal_exit_emitter__"), Reflect.get(globalThis, Symbol.for("signal-exit emitter"))];
-  return emitters.reduce((sum, emitter) => sum + (emitter?.count ?? 0), 0);
-}
-
-// Listening for a signal keeps it from ending the process. So unless the application listens too, the process is ended
-// here if something still holds it a second after the drain.
-async function onSignal(signal: NodeJS.Signals): Promise<void> {
-  const alone = process.listenerCount(signal) <= 1 + passiveListeners();
-  signalledAt ??= now();
-  const again = signal === "SIGINT" && now() > signalledAt + 0.25; // Under `npm start`, one Ctrl-C arrives twice.
-  const stopped = Promise.allSettled([...workers].map((worker) => worker.stop(again ? { drain: 0 } : {})));
-  warn(`${signal}: the worker takes no new task, and ${again ? "gives back" : "drains"} those that run`);
-  await stopped;
-  signalledAt = undefined;
-  if (alone) setTimeout(() => process.exit(), 1000).unref();
+function addressOf(text: string): { host: string; port: number } {
+  const [, host, port] = /^\[?(.+?)\]?:(\d{1,5})$/.exec(text) ?? [];
+  if (host && Number(port) < 65536) return { host, port: Number(port) };
+  throw invalid(`health must be HOST:PORT, such as "0.0.0.0:8081", not ${JSON.stringify(text)}`);
 }

@@ -1,8 +1,8 @@
 // The schedules that an app defines, and how they get into the cluster. Each is named APP/TASK, and records the app's name.
-import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import { ANSWER_TIMEOUT, type Cluster } from "../transport/cluster.js";
 import { BatonError, invalid } from "../values/errors.js";
+import { sleep } from "../values/timers.js";
 import { seconds, segment, toJson } from "../values/values.js";
 import { type Call, encode, type ScheduleOptions } from "./task.js";
 
@@ -24,8 +24,11 @@ export class Schedules {
     this.#app = app;
   }
 
-  /** Checks a task's schedule, and returns the function that adds it. Only the cluster judges the cron expression and the zone. */
-  prepare(call: Call, timing: ScheduleOptions): (() => void) | undefined {
+  /**
+   * Checks a task's schedule, and returns the function that adds it and tells whether it is new.
+   * Only the cluster judges the cron expression and the zone.
+   */
+  prepare(call: Call, timing: ScheduleOptions): (() => boolean) | undefined {
     if (!Object.values(timing).some(isGiven)) return undefined;
     const app = this.#app;
     if (!app) throw invalid(`the task ${call.name} has a schedule, so its app needs a name of its own, as in new App({ name: "shop" })`);
@@ -35,9 +38,7 @@ export class Schedules {
     }
     checkRuns(name, call);
     const body = toJson({ ...encode(call), ...encodeTiming(name, timing), headers: call.options.headers, app }, `the schedule ${name}`);
-    return () => {
-      this.#bodies.set(name, body);
-    };
+    return () => this.#bodies.size < this.#bodies.set(name, body).size;
   }
 
   /**

@@ -5,6 +5,7 @@ import { type Cluster, Retries } from "../transport/cluster.js";
 import { BatonError, OutcomeUnknown } from "../values/errors.js";
 import { causeOf, errorOf, type Problem } from "../values/problems.js";
 import type { NewTask } from "../values/records.js";
+import { setImmediate } from "../values/timers.js";
 
 const LIST_ITEMS_MAX = 1024;
 const LIST_BYTES_MAX = 512 << 10;

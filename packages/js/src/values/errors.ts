@@ -1,4 +1,5 @@
 // The errors that the package throws, and those that a handler throws to choose what becomes of its task.
+import { shareClasses } from "./shared.js";
 
 /** Seconds, or a text such as "250ms", "1h30m" or "2w". */
 export type Duration = number | string;
@@ -112,5 +113,8 @@ export class Suspended extends Error {
     super("this attempt at the workflow is over: a catch block should throw this error again");
   }
 }
+
+shareClasses({ BatonError, TaskFailed, ChildFailed, TaskCancelled, ResultExpired, OutcomeUnknown, ClaimLost, TimeoutError });
+shareClasses({ Retry, Postpone, GiveUp, Suspended });
 
 export const invalid = (message: string) => new BatonError("invalid_argument", message);

@@ -71,6 +71,8 @@ export interface Claim {
   signals?: Record<string, unknown>;
 }
 
+export const describe = ({ taskId, taskType, queue }: Claim) => `task ${taskId} (${taskType ?? queue})`;
+
 export const hasSteps = (claim: Claim) => claim.checkpoint?.startsWith('{"batonSteps":') ?? false;
 
 export type Save = { checkpoint: string; sequence?: number; step?: boolean };

@@ -1,5 +1,6 @@
 // Checks and converts what users pass in: durations, names, JSON values and objects of options.
 import { createHash } from "node:crypto";
+import { performance } from "node:perf_hooks";
 import { inspect } from "node:util";
 import { BatonError, type Duration, invalid } from "./errors.js";
 
@@ -43,7 +44,7 @@ function parseDuration(text: string, what: string): number {
 export const secondsLeft = (duration: Duration, what: string) =>
   typeof duration === "number" && duration < 0 ? 0 : seconds(duration, what);
 
-/** Like JSON.stringify, but refuses what that would silently turn into `null` or `{}`. */
+/** Like JSON.stringify, but refuses what that would silently turn into `null` or `{}`, other than undefined. */
 export function toJson(value: unknown, what: string): string {
   try {
     return JSON.stringify(value ?? null, refuseLoss);
@@ -52,9 +53,9 @@ export function toJson(value: unknown, what: string): string {
   }
 }
 
-function refuseLoss(this: unknown, key: string, value: unknown): unknown {
+function refuseLoss(key: string, value: unknown): unknown {
   if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)) return value;
-  if (Array.isArray(value) || isRecord(value) || (value === undefined && !Array.isArray(this))) return value;
+  if (Array.isArray(value) || isRecord(value) || value === undefined) return value;
   throw new Error(`${key ? inspect(key) : "it"} is ${inspect(value, { depth: -1 })}`);
 }
 

@@ -3,6 +3,7 @@ import type { Attempt } from "../running/attempt.js";
 import type { Run } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
 import { BatonError, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { type Warn, warnOfLargeIntegers } from "../values/json.js";
 import { errorOf } from "../values/problems.js";
 import { hasEnded, type TaskInfo } from "../values/records.js";
 import { digestOf, fromStored, STORED_BYTES_MAX } from "../values/values.js";
@@ -23,6 +24,7 @@ export interface Client {
   send(calls: Call[]): Promise<Run[]>;
   outcome(id: string): Promise<TaskInfo>;
   maxTasks(queue: string): Promise<number>;
+  readonly warn: Warn;
 }
 
 type Outcome = { value?: unknown; reason?: string };
@@ -50,7 +52,9 @@ export async function sendRound(client: Client, parent: Attempt, gather: Gather,
     }
   }
   const asChild = { parent: { id: parent.claim.taskId, token: parent.claim.token }, withCompletion: true, awaited: true };
-  const children = round.map((call) => ({ ...call, options: { ...call.options, ...asChild } }));
+  // After a restore, a child may be sent again under another id. Its uid stays the same.
+  const uidAt = (index: number) => parent.claim.uid && { uid: digestOf([parent.claim.uid, gather.name, `${gather.value.length + index}`]) };
+  const children = round.map((call, index) => ({ ...call, options: { ...call.options, ...asChild, ...uidAt(index) } }));
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {
@@ -82,7 +86,7 @@ export async function readRound(client: Client, gather: Gather): Promise<boolean
       if (!hasEnded(task)) return false;
       size += task.result?.length ?? 0;
       if (size > STORED_BYTES_MAX) throw outgrown(gather.name, size);
-      outcomes.set(task.taskId, outcomeOf(task));
+      outcomes.set(task.taskId, outcomeOf(task, client.warn));
     }
   }
   for (const [id, { value = null, reason }] of outcomes) {
@@ -101,7 +105,7 @@ export async function rereadFailed(client: Client, parent: Attempt, gather: Gath
   for (const { index, id } of failed) {
     const task = await client.outcome(id);
     if (!hasEnded(task)) throw postponed(parent, gather, "are running again");
-    const { value = null, reason } = outcomeOf(task);
+    const { value = null, reason } = outcomeOf(task, client.warn);
     gather.value[index] = value;
     if (reason !== undefined) addFailure(gather, index, id, reason);
   }
@@ -112,7 +116,9 @@ function addFailure(gather: Gather, index: number, id: string, reason: string): 
   gather.failed.push({ index, id, reason: gather.failed.length < REASONS_MAX ? reason.slice(0, REASON_LENGTH_MAX) : "" });
 }
 
-function outcomeOf({ status, queue, reason = "its reason is not kept", result, resultBase64, resultError }: TaskInfo): Outcome {
+function outcomeOf(task: TaskInfo, warn: Warn): Outcome {
+  const { status, queue, reason = "its reason is not kept", result, resultBase64, resultError } = task;
+  warnOfLargeIntegers(result, `the result of task ${task.taskId}`, warn);
   if (status === "CANCELLED") return { reason: "it was cancelled" };
   if (status === "FAILED") return { reason };
   if (resultError && !["not_found", "data_loss"].includes(resultError.code)) throw errorOf(resultError);

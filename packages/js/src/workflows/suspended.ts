@@ -1,17 +1,18 @@
 // Keeps a Suspended from ending the process when it rejects a promise that the handler does not await, or not yet.
 // A listener for "unhandledRejection" would also silence all other rejections, and test runners would still see this one.
 import { Suspended } from "../values/errors.js";
+import { shared } from "../values/shared.js";
 
 const ignored = new WeakSet<object>();
-let filter: unknown;
+const installed = shared("suspended", (): { filter?: unknown } => ({}));
 
 export function newSuspended(): Suspended {
-  if (process.emit !== filter) {
+  if (process.emit !== installed.filter) {
     const emit = process.emit;
-    filter = function (this: unknown, ...event: unknown[]) {
+    installed.filter = function (this: unknown, ...event: unknown[]) {
       return isAboutSuspended(event) || Reflect.apply(emit, this, event);
     };
-    process.emit = filter as typeof emit;
+    process.emit = installed.filter as typeof emit;
   }
   return new Suspended();
 }

@@ -3,13 +3,13 @@
 // A wait enters the checkpoint only with the operation that suspends the task, and the cluster hands out a suspended
 // task only when its wait is over. So an open wait in a claim has ended, and no clock is needed to tell.
 import { AsyncLocalStorage } from "node:async_hooks";
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import type { Attempt } from "../running/attempt.js";
-import { warn } from "../running/context.js";
 import type { WaitOptions } from "../sending/run.js";
 import type { Call } from "../sending/task.js";
 import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, Suspended } from "../values/errors.js";
+import { warnOfLargeIntegers } from "../values/json.js";
 import type { Ending, Wait } from "../values/records.js";
+import { nextTurn, sleep } from "../values/timers.js";
 import { checkName, checkOptions, secondsLeft } from "../values/values.js";
 import { type Client, postponed, readRound, rereadFailed, sendRound } from "./children.js";
 import { StepErrors } from "./step-errors.js";
@@ -80,7 +80,7 @@ export class Workflow {
       if ("children" in step) {
         await this.#resumeGather(step as Gather);
       } else if (step.end === undefined && step.kind !== "gather") {
-        if (step.kind === "wait") step.value = structuredClone(this.#signals.get(step.signal) ?? null); // The handler may change it.
+        if (step.kind === "wait") step.value = this.#signalOf(step);
         await this.#end(step);
       }
     }
@@ -144,7 +144,7 @@ export class Workflow {
     if (typeof action !== "function") throw invalid(`the step '${name}' needs a function, such as () => pay(order)`);
     if (this.#verdict && "step" in this.#verdict) {
       const late = `the step '${name}' was reached after the task began to wait for '${this.#verdict.step.name}'`;
-      warn(`task ${this.#attempt.claim.taskId}: ${late}, and cannot run until that is over`);
+      this.#client.warn(`task ${this.#attempt.claim.taskId}: ${late}, and cannot run until that is over`);
     }
     const step = this.#begin(name, "step");
     const suffix = step.name.slice(name.length);
@@ -176,7 +176,7 @@ export class Workflow {
   #checkNumbering(name: string): void {
     if (!this.#batch) {
       this.#batch = { alone: this.#running.size === 0 };
-      queueMicrotask(() => {
+      void Promise.resolve().then(() => {
         this.#batch = undefined;
       });
     }
@@ -215,8 +215,16 @@ export class Workflow {
     return this.#onlyWait(step, async () => {
       step.signal = name;
       if (!this.#signals.has(name)) await this.#suspend(step, { signal: name }, delay);
-      return (await this.#end({ ...step, value: this.#signals.get(name) })).value;
+      return (await this.#end({ ...step, value: this.#signalOf(step) })).value;
     });
+  }
+
+  /** Returns a copy, since the handler may change it. The value came as part of the claim, so its own text is gone. */
+  #signalOf({ signal }: Step): unknown {
+    const value = this.#signals.get(signal) ?? null;
+    const capped = JSON.stringify(value, (_, part) => (Number.isInteger(part) ? Math.min(Math.abs(part), 2 ** 53) : part));
+    warnOfLargeIntegers(capped, `the signal '${signal}' of task ${this.#attempt.claim.taskId}`, this.#client.warn);
+    return JSON.parse(JSON.stringify(value));
   }
 
   async gather(name: string, calls: readonly Call[]): Promise<unknown[]> {
@@ -300,8 +308,9 @@ export class Workflow {
     this.#stop({ step, wait });
   }
 
+  /** After a stop, the `finally` of each step still runs under the claim. */
   async #awaitSteps(): Promise<void> {
-    while (this.#running.size > 0 && !this.#attempt.lost) await sleep(LOOK_INTERVAL_MS);
+    while (this.#running.size > 0 && this.#attempt.holdsClaim) await sleep(LOOK_INTERVAL_MS);
   }
 
   #stop(verdict: Verdict): never {

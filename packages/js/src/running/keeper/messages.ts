@@ -9,7 +9,20 @@ import type { Gate } from "./gate.js";
 export type Claimant = { queues: readonly string[]; worker: string; lease?: number };
 
 /** What the keeper gets at its start. */
-export type KeeperData = { port: MessagePort; gate: Gate; settings: Settings; concurrency: number; claimant: Claimant };
+export interface KeeperData {
+  port: MessagePort;
+  gate: Gate;
+  settings: Settings;
+  concurrency: number;
+  claimant: Claimant;
+  grace: number;
+  health: { host: string; port: number } | undefined;
+  /** The certificate authorities that the application's thread trusts. */
+  authorities: string[] | undefined;
+}
+
+/** Node.js has these functions from 22.19 and 24.5 on. Before that, all threads trust the same authorities. */
+export type Trust = { getCACertificates?(): string[]; setDefaultCACertificates?(certificates: string[]): void };
 
 export const keyOf = (claim: Claim) => `${claim.taskId}/${claim.token}`;
 
@@ -23,5 +36,9 @@ export type FromKeeper =
   | { kind: "claims"; claims: Claim[] }
   | { kind: "saved"; key: string; problem?: Problem }
   | { kind: "lost"; key: string; problem: Problem }
+  /** The handler is to stop, and its attempt then ends with `ending`. If the grace period passes first, "lost" follows. */
+  | { kind: "interrupt"; key: string; problem: Problem; ending: Ending }
+  /** The cluster has refused the ending of a handler, so the keeper has failed the attempt. */
+  | { kind: "refused"; claim: Claim; ending: Ending & { op: "fail" } }
   | { kind: "warning"; text: string }
   | { kind: "stopped"; problem?: Problem };

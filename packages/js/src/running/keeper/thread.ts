@@ -4,13 +4,15 @@
 // have done, and claims tasks for the slots that they have freed. A renewal carries heartbeats and checks.
 import assert from "node:assert";
 import { write } from "node:fs";
+import { createServer, type ServerResponse } from "node:http";
+import tls from "node:tls";
 import { workerData } from "node:worker_threads";
 import { ANSWER_TIMEOUT, Cluster, type Manager } from "../../transport/cluster.js";
 import { errorOf, type Problem } from "../../values/problems.js";
-import type { Claim, Ending } from "../../values/records.js";
+import { type Claim, describe, type Ending } from "../../values/records.js";
 import { now } from "../../values/values.js";
 import { nextToStart, skipTo } from "./gate.js";
-import { type FromKeeper, type KeeperData, keyOf, type ToKeeper } from "./messages.js";
+import { type FromKeeper, type KeeperData, keyOf, type ToKeeper, type Trust } from "./messages.js";
 import { type Operation, Outbox } from "./outbox.js";
 
 const TICK = 0.1;
@@ -20,8 +22,10 @@ const REPORT_WAIT = 0.02;
 /** A queue is left out for this long after a handler's send has found no memory, so that the slots go to tasks that can finish. */
 const REST = 0.2;
 const PATIENCE = 4;
-/** How long a handler may overrun its time limit before it loses its slot, and reports may overrun the drain. */
-const GRACE = 5;
+/** How long reports may take after the grace period. */
+const LAST_REPORTS = 5;
+/** Daemons that take no `grace` end a claim a second after its time limit. */
+const GRACE_OF_OLD_DAEMONS = 0.5;
 const REPORTS_MAX = 4;
 const LIST_MAX = 1024;
 const WARNING_INTERVAL = 10;
@@ -34,6 +38,8 @@ interface Held {
   readonly number: bigint;
   readonly startBy: number;
   readonly limitAt: number;
+  /** Once the handler was told to stop: the claim's ending, and when the handler loses its slot. */
+  stop?: { ending: Ending; problem: Problem; until: number };
   checkAt: number;
   heartbeatAt: number;
   retryAt: number;
@@ -41,6 +47,7 @@ interface Held {
 }
 
 type Report = { senders: Held[]; operations: string[] };
+type Renewal = { op: "heartbeat" | "check"; grace?: number };
 type Answered = { results?: { error?: Problem }[]; claims?: Claim[]; claimError?: Problem };
 
 class Keeper {
@@ -63,6 +70,8 @@ class Keeper {
   /** Whether the last request for tasks got all that it asked for. It is undefined until one is answered. */
   #backlog: boolean | undefined;
   #claimAt = 0;
+  /** Whether the last request was answered without a problem. */
+  #reachesCluster = false;
   readonly #restsUntil = new Map<string, number>();
   readonly #warnAt = { blocked: 0, request: 0 };
   #drainUntil: number | undefined;
@@ -72,9 +81,24 @@ class Keeper {
   constructor(data: KeeperData) {
     this.#data = data;
     this.#cluster = new Cluster(data.settings);
-    data.port.on("message", (message: ToKeeper) => this.#receive(message));
+    if (!data.health) this.#start();
+    else createServer((_, response) => this.#tellHealth(response)).listen(data.health, () => this.#start());
+  }
+
+  #start(): void {
+    this.#data.port.on("message", (message: ToKeeper) => this.#receive(message));
     setInterval(() => this.#tick(), TICK * 1000);
     this.#advance();
+  }
+
+  #tellHealth(response: ServerResponse): void {
+    const problems = [
+      !this.#reachesCluster && "the worker does not reach the cluster",
+      this.#drainUntil !== undefined && "the worker is stopping",
+      this.#missed !== undefined && "the event loop is blocked",
+    ];
+    const problem = problems.find(Boolean);
+    response.writeHead(problem ? 503 : 200, { "Content-Type": "text/plain" }).end(`${problem ?? "ok"}\n`);
   }
 
   #receive(message: ToKeeper): void {
@@ -108,26 +132,35 @@ class Keeper {
   #tick(): void {
     const time = now();
     this.#releaseUnstarted(time);
-    for (const held of this.#running.values()) {
-      const { taskId, timeLimit, attempt, maxTotalAttempts = Infinity } = held.claim;
-      if (time >= held.limitAt) {
-        const reason = `timeout after ${timeLimit} s`;
-        this.#end(held, { op: "fail", reason, cutOff: true }, { code: "deadline_exceeded", detail: reason });
-      }
-      if (time >= (this.#drainUntil ?? Infinity)) {
-        const reason = "the worker has stopped";
-        // A released task would run again even beyond its maxTotalAttempts.
-        const ending: Ending = attempt < maxTotalAttempts ? { op: "release", cutOff: true } : { op: "fail", reason, cutOff: true };
-        this.#end(held, ending, { code: "claim_superseded", detail: reason });
-        this.#running.delete(held.key);
-      } else if (time >= held.limitAt + GRACE) {
-        this.#warn(`the handler of task ${taskId} ignores job.signal after its time limit, and loses its slot`);
-        this.#running.delete(held.key);
-      }
-    }
+    for (const held of this.#running.values()) this.#enforceLimits(held, time);
     void this.#renew();
     if (!this.#takesTasks && this.#polled && !this.#endingPoll) void this.#endPoll(this.#polled);
     this.#advance();
+  }
+
+  /** Tells a handler to stop when its time is over, and stops waiting for it after the grace period. */
+  #enforceLimits(held: Held, time: number): void {
+    const { timeLimit, attempt, maxTotalAttempts = Infinity, maxGrace = GRACE_OF_OLD_DAEMONS } = held.claim;
+    if (time >= held.limitAt) {
+      const reason = `timeout after ${timeLimit} s`;
+      this.#interrupt(held, { op: "fail", reason, cutOff: true }, { code: "deadline_exceeded", detail: reason });
+    } else if (time >= (this.#drainUntil ?? Infinity)) {
+      const reason = "the worker has stopped";
+      // A released task would run again even beyond its maxTotalAttempts.
+      const ending: Ending = attempt < maxTotalAttempts ? { op: "release", cutOff: true } : { op: "fail", reason, cutOff: true };
+      this.#interrupt(held, ending, { code: "claim_superseded", detail: reason });
+    }
+    if (!held.stop) return;
+    if (time >= Math.min(held.stop.until, held.limitAt + maxGrace)) this.#end(held, held.stop.ending, held.stop.problem);
+    if (time < held.stop.until) return;
+    if (this.#data.grace > 0) this.#warn(`the handler of ${describe(held.claim)} has not ended in its grace period, and loses its slot`);
+    this.#running.delete(held.key);
+  }
+
+  #interrupt(held: Held, ending: Ending, problem: Problem): void {
+    if (held.stop) return;
+    held.stop = { ending, problem, until: now() + this.#data.grace };
+    this.#tell({ kind: "interrupt", key: held.key, problem, ending });
   }
 
   /** A time limit runs from the claim, so a task must not wait long for the event loop. */
@@ -160,7 +193,8 @@ class Keeper {
     }
     if (!this.#polled && this.#room() > 0) void this.#poll();
     if (this.#drainUntil === undefined) return;
-    if (this.#held.size + this.#running.size + this.#asked === 0 || now() >= this.#drainUntil + GRACE) this.#exit();
+    const isOverdue = now() >= this.#drainUntil + this.#data.grace + LAST_REPORTS;
+    if (this.#held.size + this.#running.size + this.#asked === 0 || isOverdue) this.#exit();
   }
 
   #room(): number {
@@ -174,7 +208,8 @@ class Keeper {
     const max = this.#room();
     this.#asked += max;
     this.#polled = this.#cluster.current;
-    const { value, problem } = await this.#post("/claims", this.#wish(max, POLL_WAIT), POLL_WAIT + PATIENCE);
+    const wait = this.#data.health && !this.#reachesCluster ? 0 : POLL_WAIT; // The health check waits for an answer.
+    const { value, problem } = await this.#post("/claims", this.#wish(max, wait), POLL_WAIT + PATIENCE);
     this.#polled = undefined;
     if (problem && !problem.retryable && this.#backlog === undefined) this.#exit(problem);
     this.#accept(max, value?.claims, problem);
@@ -197,7 +232,7 @@ class Keeper {
       const limit = claim.timeLimit ?? Infinity;
       const number = this.#takesTasks ? this.#nextNumber++ : -1n;
       const [key, outbox] = [keyOf(claim), new Outbox()];
-      const [startBy, limitAt, checkAt] = [time + Math.min(1, limit / 10), time + limit, time + CHECK_INTERVAL];
+      const [startBy, limitAt, checkAt] = [time + Math.min(1, limit / 10), time + limit, time + Math.min(CHECK_INTERVAL, limit / 4)];
       const held = { key, claim, number, outbox, startBy, limitAt, checkAt, heartbeatAt: 0, retryAt: 0, ended: false };
       this.#held.add(held);
       if (this.#takesTasks) this.#running.set(held.key, held);
@@ -271,7 +306,9 @@ class Keeper {
       if (problem) this.#warn(`the ${op} of task ${held.claim.taskId} was refused: ${problem.detail}`);
     } else if (problem && op !== "fail") {
       const what = "checkpoint" in operation ? "the wait" : op;
-      held.outbox.add({ op: "fail", reason: `${what} was refused: ${problem.detail}`, dead: problem.code === "too_large" });
+      const ending = { op: "fail", reason: `${what} was refused: ${problem.detail}`, dead: problem.code === "too_large" } as const;
+      held.outbox.add(ending);
+      this.#tell({ kind: "refused", claim: held.claim, ending });
     } else {
       if (problem) this.#warn(`the failure of task ${held.claim.taskId} was refused: ${problem.detail}`);
       this.#held.delete(held);
@@ -282,7 +319,7 @@ class Keeper {
     const time = now();
     const due = [...this.#held].filter((held) => time >= held.checkAt);
     if (due.length === 0) return;
-    const operations = due.map((held) => encode(held, { op: time >= held.heartbeatAt ? "heartbeat" : "check" }));
+    const operations = due.map((held) => encode(held, time >= held.heartbeatAt ? this.#heartbeatOf(held.claim) : { op: "check" }));
     for (const held of due) held.checkAt = time + CHECK_INTERVAL;
     // If the answer is late, the next renewal goes to another manager. This one stays open, since its manager may only be slow.
     const manager = this.#cluster.current;
@@ -295,6 +332,11 @@ class Keeper {
       else if (!result || result.error) held.checkAt = 0;
       else if (time >= held.heartbeatAt) held.heartbeatAt = time + held.claim.lease / 3 - TICK;
     });
+  }
+
+  /** The claim outlasts the grace period by the time that its ending may take. */
+  #heartbeatOf({ maxGrace }: Claim): Renewal {
+    return { op: "heartbeat", grace: maxGrace && Math.min(this.#data.grace + LAST_REPORTS, maxGrace) };
   }
 
   /** Only a claim's first ending counts. `interruption` tells a handler that still runs why its claim has ended. */
@@ -314,6 +356,7 @@ class Keeper {
   async #post(path: string, body: string, patience: number, manager = this.#cluster.current) {
     const answer = await this.#cluster.tryOnce<Answered>({ method: "POST", path, body }, patience, manager);
     const problem = answer.problem ?? answer.value.results?.find(({ error }) => error?.retryable)?.error;
+    this.#reachesCluster = !problem || problem.code === "too_large";
     if (!problem || problem.code === "too_large") return answer;
     this.#cluster.leave(manager);
     if ((problem.retryable || this.#backlog !== undefined) && this.#mayWarn("request")) {
@@ -356,7 +399,10 @@ class Keeper {
 }
 
 const meansLost = ({ code }: Problem) => code === "claim_superseded" || code === "not_found";
-const encode = ({ claim: { taskId, token } }: Held, operation: Operation | { op: "heartbeat" | "check" }) =>
-  JSON.stringify({ taskId, token, ...operation });
+const encode = ({ claim: { taskId, token } }: Held, operation: Operation | Renewal) => JSON.stringify({ taskId, token, ...operation });
 
+// An option such as --use-system-ca holds only for the thread that it was given to.
+const { authorities } = workerData as KeeperData;
+const trust = tls as Trust;
+if (authorities && String(authorities) !== String(trust.getCACertificates?.())) trust.setDefaultCACertificates?.(authorities);
 new Keeper(workerData);

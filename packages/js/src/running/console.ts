@@ -1,0 +1,61 @@
+// Copies what a handler prints to its task's log. An application may have replaced a method of the console, to drop a level or to
+// mask secrets. Then only what that replacement writes is copied.
+import { stripVTControlCharacters } from "node:util";
+import { shared } from "../values/shared.js";
+import { currentContext, inContext } from "./context.js";
+
+type Method = "debug" | "log" | "info" | "warn" | "error";
+
+/** Each copier, and whether the function below it is the runtime's own. */
+const copiers = shared("copiers", () => new WeakMap<object, boolean>());
+/** The jobs of the apps that have `taskLogs: false`. */
+export const unlogged = shared("unlogged", () => new WeakSet<object>());
+
+/** The second pattern is for Deno, whose console is written in JavaScript. A bound function has another name. */
+export function isOriginal(method: Method): boolean {
+  const print = console[method];
+  return (
+    copiers.get(print) ??
+    (/^(\w+|bound callConsole)$/.test(print.name) && /\{\s*\[native code\]\s*\}$|this\.#printFunc/.test(String(print)))
+  );
+}
+
+/** Calls `print`, and returns what that writes to the standard output and error before it returns, without the last newline. */
+export function outputOf(print: () => void): string {
+  let output = "";
+  const restorers = [process.stdout, process.stderr].map((stream) => {
+    const own = Object.getOwnPropertyDescriptor(stream, "write");
+    const { write } = stream;
+    stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+      output += Buffer.from(chunk).toString();
+      return Reflect.apply(write, stream, [chunk, ...rest]);
+    };
+    return () => (own ? Object.defineProperty(stream, "write", own) : Reflect.deleteProperty(stream, "write"));
+  });
+  try {
+    inContext(undefined, print); // A wrapper below may lead to a copier again.
+  } finally {
+    for (const restore of restorers) restore();
+  }
+  return stripVTControlCharacters(output).replace(/\n$/, "");
+}
+
+/** From now on, what a handler writes to the console also goes to its task's log. */
+export function copyConsoleToLogs(): void {
+  for (const method of ["debug", "log", "info", "warn", "error"] as const) {
+    const print = console[method];
+    if (copiers.has(print)) continue;
+    const original = isOriginal(method);
+    console[method] = (...values: unknown[]) => {
+      const context = currentContext();
+      if (!context || unlogged.has(context)) return print.apply(console, values);
+      if (original) {
+        context.log(...values);
+        return inContext(undefined, () => print.apply(console, values));
+      }
+      const output = outputOf(() => print.apply(console, values));
+      if (output) context.log(output);
+    };
+    copiers.set(console[method], original);
+  }
+}

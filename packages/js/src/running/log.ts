@@ -1,0 +1,88 @@
+// Writes the package's warnings and errors to the application's logger, in the form that this logger prints.
+import { inspect, types } from "node:util";
+import { invalid } from "../values/errors.js";
+import { isOriginal, outputOf } from "./console.js";
+import { inContext } from "./context.js";
+
+const CAUSES_MAX = 32;
+export const ERROR_LENGTH_MAX = 65536;
+
+/** The console, or a logger of pino, winston or NestJS. Any other gets a message, and for an error then the Error. */
+export interface Logger {
+  warn(message: string): unknown;
+  error(message: string, error?: never): unknown;
+}
+
+export interface LogOptions {
+  /** Gets each failed attempt as an error, and the package's warnings. The default is the console. */
+  logger?: Logger | undefined;
+  /** If false, the cluster stores only the lines of `job.log()`, and neither a handler's output nor the stacks of its errors. */
+  taskLogs?: boolean | undefined;
+}
+
+export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
+const oneLine = (text: string) => `baton: ${text.replace(/\p{Cc}+/gu, " ")}`;
+
+export class Log {
+  readonly taskLogs: boolean;
+  readonly #given: Logger | undefined;
+
+  constructor({ logger, taskLogs }: LogOptions) {
+    if (logger && !(typeof logger.error === "function" && typeof logger.warn === "function")) {
+      throw invalid("the option logger must have the methods error and warn");
+    }
+    this.#given = logger;
+    this.taskLogs = taskLogs ?? true;
+  }
+
+  readonly warn = (text: string): void => {
+    inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
+  };
+
+  /**
+   * Returns the text for the task's log, which has passed the application's levels and masking.
+   * With `ifAsked`, an application that has given no logger gets nothing on its console.
+   */
+  error(text: string, thrown: unknown, ifAsked = false): string {
+    const trace = stacksOf(thrown);
+    if (ifAsked && !this.#given) return this.taskLogs ? trace : "";
+    const output = outputOf(() =>
+      this.#write((logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace))),
+    );
+    if (!this.taskLogs) return "";
+    return (this.#given ?? console) === console && isOriginal("error") ? trace : output.slice(0, ERROR_LENGTH_MAX);
+  }
+
+  /** A logger that throws must not end the worker. */
+  #write(action: (logger: Logger) => void): void {
+    try {
+      action(this.#given ?? console);
+    } catch (error) {
+      process.emitWarning(`baton: the logger has failed: ${stacksOf(error)}`);
+    }
+  }
+}
+
+function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: string): unknown[] {
+  const error = isError(thrown) ? thrown : Object.assign(new Error(trace), { stack: trace });
+  if (logger === console) {
+    // The console would print all fields of the error itself. Sentry's integration for the console needs an Error.
+    const copy = Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack: error.stack });
+    return [message.replaceAll("%", "%%"), Object.defineProperty(copy, inspect.custom, { value: () => trace })];
+  }
+  if ("transports" in logger) return [{ message, stack: trace }]; // winston
+  if ("child" in logger) return [{ err: error }, message]; // pino and bunyan
+  return [message, "verbose" in logger ? trace : error]; // NestJS has `verbose`, and takes a stack as text.
+}
+
+/** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */
+export function stacksOf(thrown: unknown): string {
+  const found = new Set([thrown]);
+  const stacks: string[] = [];
+  for (const error of found) {
+    const { stack, message, cause, errors } = Object(error);
+    stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
+    for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
+  }
+  return stacks.join("\nCaused by: ").slice(0, ERROR_LENGTH_MAX);
+}
