@@ -55,7 +55,7 @@ test("a value that JSON would lose is refused before anything is sent", async ()
   const { echo, testing } = setUp();
   const cycle = [];
   cycle.push(cycle);
-  for (const value of [NaN, 1n, new Set(), new Map(), () => 1, Symbol(), [undefined], Promise.resolve(), cycle]) {
+  for (const value of [NaN, 1n, new Set(), new Map(), () => 1, Symbol(), [new Map()], Promise.resolve(), cycle]) {
     await assert.rejects(echo.sendMany([{ value: 1 }, { value }]), refusal(/input of echo is not JSON/));
   }
   await assert.rejects(echo.send([7]), refusal(/must be an object/));
