@@ -48,8 +48,8 @@ void collect_unset(const google::protobuf::Message& message, std::vector<std::st
       // Runs are unfolded before it sees them.
       static const std::set<std::string> kNotTheLedgers = {
           "baton.v1.TaskOptions.priority", "baton.v1.TaskOptions.delay_ms",
-          "baton.v1.TaskOptions.key", "baton.v1.TaskOptions.headers",
-          "baton.v1.LedgerOperation.count"};
+          "baton.v1.TaskOptions.key",      "baton.v1.TaskOptions.headers",
+          "baton.v1.TaskOptions.uid",      "baton.v1.LedgerOperation.count"};
       const auto* write = dynamic_cast<const v1::WriteCatalog*>(&message);
       const bool has_its_pair = write != nullptr && field->name().ends_with("_queue") &&
                                 write->has_set_queue() != write->has_remove_queue();
