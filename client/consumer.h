@@ -37,8 +37,8 @@ struct Delivery {
   Millis lease{0};
   std::string payload;
   std::string manager;  // the name of the manager that delivered the task
-  // The producer's options. Only priority, type, name, keys, parent, retry_of, headers and tombstone are
-  // filled in.
+  // The producer's options. Only priority, type, name, keys, parent, retry_of, headers, tombstone and
+  // uid are filled in.
   TaskOptions options;
   // The number of earlier attempts that expired. They may have done some or all of the work.
   std::uint32_t expiries = 0;
@@ -54,7 +54,12 @@ struct Delivery {
   WallTime created{};          // only for claims over REST
   // All signals that the task had received when it was claimed, ordered by name.
   std::vector<Signal> signals{};
+  std::uint32_t attempt_limit = 0;  // only for claims over REST, from feature level 8
+  std::uint64_t uid_base = 0;       // see uid()
 
+  // Returns the identity to deduplicate by. Unlike `task`, it is not repeated in another cluster. It is the
+  // same in all attempts, also after a restore. Empty if the cluster is below feature level 8.
+  [[nodiscard]] std::string uid() const;
   // Returns true if a subscription has made the task of an event that deletes its entity.
   [[nodiscard]] bool is_tombstone() const {
     return is_tombstone_task(options.tombstone, options.name);

@@ -121,20 +121,24 @@ std::vector<std::string> task_variables(const client::Delivery& task,
                                         const ChildFiles::Paths& files,
                                         const std::string& managers) {
   // Set every variable, even if empty, so that none is inherited from an enclosing command.
-  return {"BATON_TASK_ID=" + to_string(task.task),
-          "BATON_TOKEN=" + std::to_string(task.token.value()),
-          "BATON_ATTEMPT=" + std::to_string(task.attempt),
-          "BATON_QUEUE=" + task.queue,
-          "BATON_TASK_TYPE=" + without_nul(task.options.type),
-          "BATON_TASK_NAME=" + without_nul(task.options.name),
-          "BATON_ORDER_KEY=" + without_nul(task.options.order_key),
-          task.is_tombstone() ? "BATON_TOMBSTONE=1" : "BATON_TOMBSTONE=",
-          "BATON_MANAGER=" + managers,
-          "BATON_CHECKPOINT_FILE=" + files.checkpoint,
-          "BATON_PROGRESS_FILE=" + files.progress,
-          "BATON_NACK_FILE=" + files.nack,
-          "BATON_SUSPEND_FILE=" + files.suspend,
-          "BATON_SIGNALS_FILE=" + files.signals};
+  std::vector<std::string> variables{"BATON_TASK_ID=" + to_string(task.task),
+                                     "BATON_TOKEN=" + std::to_string(task.token.value()),
+                                     "BATON_ATTEMPT=" + std::to_string(task.attempt),
+                                     "BATON_QUEUE=" + task.queue,
+                                     "BATON_TASK_TYPE=" + without_nul(task.options.type),
+                                     "BATON_TASK_NAME=" + without_nul(task.options.name),
+                                     "BATON_ORDER_KEY=" + without_nul(task.options.order_key),
+                                     task.is_tombstone() ? "BATON_TOMBSTONE=1" : "BATON_TOMBSTONE=",
+                                     "BATON_MANAGER=" + managers,
+                                     "BATON_CHECKPOINT_FILE=" + files.checkpoint,
+                                     "BATON_PROGRESS_FILE=" + files.progress,
+                                     "BATON_NACK_FILE=" + files.nack,
+                                     "BATON_SUSPEND_FILE=" + files.suspend,
+                                     "BATON_SIGNALS_FILE=" + files.signals};
+  // A program that deduplicates by an empty uid would skip its work, so this one stays unset.
+  if (const std::string uid = task.uid(); !uid.empty())
+    variables.push_back("BATON_TASK_UID=" + uid);
+  return variables;
 }
 
 client::Progress parse_progress(std::string_view line) {

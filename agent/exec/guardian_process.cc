@@ -74,7 +74,8 @@ std::optional<Order> receive(int socket, std::vector<char>& buffer) {
   return order;
 }
 
-// Returns our environment, overridden by the variables in `all`.
+// Returns our environment, overridden by the variables in `all`. A task that has no uid must not get
+// that of an enclosing command.
 std::vector<char*> environment_with(std::vector<char*> all) {
   const auto name_of = [](std::string_view variable) {
     return variable.substr(0, variable.find('=') + 1);
@@ -84,7 +85,7 @@ std::vector<char*> environment_with(std::vector<char*> all) {
     const std::string_view name = name_of(*variable);
     const bool replaced = std::any_of(all.data(), all.data() + count,
                                       [&](const char* one) { return name_of(one) == name; });
-    if (!replaced) all.push_back(*variable);
+    if (!replaced && name != "BATON_TASK_UID=") all.push_back(*variable);
   }
   return all;
 }

@@ -47,8 +47,12 @@ std::string encode_restore(const center::Ledger& ledger, const RestorePlan& plan
           .term = ledger.term(), .cluster = ledger.cluster(), .generation = generation},
       batch.add_command());
   center::encode_command(restore, batch.add_command());
-  const center::WriteCatalog write =
+  center::WriteCatalog write =
       center::items_of_restore(ledger, plan.replicas, plan.voters, plan.holds);
+  // Also below level 8, because the cluster may have reached that level after the backup.
+  if (ledger.catalog_value(center::kUidBaseItem) == nullptr)
+    write.items.push_back(
+        {center::kUidBaseItem, 0, std::to_string(center::lasting_uid_base(ledger))});
   if (!write.items.empty()) center::encode_command(write, batch.add_command());
   return center::encode_entry(entry, ledger.rules());
 }

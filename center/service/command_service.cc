@@ -4,6 +4,7 @@
 
 #include "center/storage/command_codec.h"
 #include "center/storage/outcome_codec.h"
+#include "center/storage/restore_items.h"
 #include "center/storage/wire_values.h"
 #include "common/compat/needs.h"
 
@@ -184,6 +185,7 @@ void CommandService::answer_frame(CommandFrame& frame) const {
   frame.answer.set_generation(ledger_.generation().value());
   if (!frame.incarnation) {
     frame.answer.set_feature_level(level_number(ledger_.rules()));
+    frame.answer.set_uid_base(current_uid_base(ledger_));
     frame.answer.set_catalog_version(ledger_.catalog_version());
   }
   if (frame.answer.code() != v1::OK) frame.answer.clear_outcome();

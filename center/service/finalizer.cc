@@ -3,6 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "center/storage/restore_items.h"
+
 namespace baton::center {
 
 Status check_center_versions(const v1::CenterPage& centers) {
@@ -74,6 +76,7 @@ void Finalizer::tell_managers(Lsn index) {
   v1::ChannelGrants message;
   message.set_index(index.value());
   message.set_feature_level(level_number(host_.ledger().rules()));
+  message.set_uid_base(current_uid_base(host_.ledger()));
   for (const ManagerView& manager : host_.ledger().managers()) {
     if (const auto connection = connections_.find_open(manager.incarnation))
       outbox_.push(*connection, message);

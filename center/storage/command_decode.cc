@@ -209,6 +209,7 @@ Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(delay <= kTaskSpanMax, "operation: delay too long"));
   BATON_RETURN_IF_ERROR(check(millis_from_wire(wire.time_limit_ms()) <= kTaskSpanMax,
                               "operation: time limit too long"));
+  BATON_RETURN_IF_ERROR(check(Millis(wire.grace_ms()) <= kGraceMax, "operation: grace too long"));
   BATON_RETURN_IF_ERROR(
       check(wire.on_failed_child() <= v1::WAIT, "operation: unknown on_failed_child"));
   BATON_RETURN_IF_ERROR(check(wire.percent() <= 100, "operation: percent over 100"));

@@ -1,7 +1,9 @@
-// The items that a restore leaves in the catalog: the hold, and the cluster's size at the backup.
+// The items that a restore leaves in the catalog: the hold, the cluster's size at the backup, and the
+// base of its uids.
 #pragma once
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -9,10 +11,26 @@
 #include "proto/backup.pb.h"
 
 #include "center/core/ledger.h"
+#include "common/base/task_uid.h"
 
 namespace baton::center {
 
 inline constexpr char kRestoreSizeItem[] = "restore/size";
+// In decimal. The first restore that replaces the cluster's id writes it, and it is never changed.
+inline constexpr char kUidBaseItem[] = "restore/uid_base";
+
+// Returns the base that the cluster's uids have, or will have once the feature level allows them.
+inline UidBase lasting_uid_base(const Ledger& ledger) {
+  UidBase base = uid_base_of(ledger.cluster());
+  if (const std::string* kept = ledger.catalog_value(kUidBaseItem); kept != nullptr)
+    std::from_chars(kept->data(), kept->data() + kept->size(), base);
+  return base;
+}
+
+// Returns 0 while the feature level is too low for uids.
+inline UidBase current_uid_base(const Ledger& ledger) {
+  return ledger.rules() >= Rules::k8 ? lasting_uid_base(ledger) : 0;
+}
 
 inline bool has_restore_hold(const Ledger& ledger) {
   return ledger.catalog_value(kRestoreHoldItem) != nullptr;

@@ -136,8 +136,8 @@ void BearerClaims::save(ShownClaim claim, Progress progress, OperationCallback d
   operate(claim, save_operation(std::move(progress), std::move(done)));
 }
 
-void BearerClaims::renew(ShownClaim claim, OperationCallback done) {
-  operate(claim, {{.kind = OperationKind::kRenew}, std::move(done)});
+void BearerClaims::renew(ShownClaim claim, Millis grace, OperationCallback done) {
+  operate(claim, {{.kind = OperationKind::kRenew, .grace = grace}, std::move(done)});
 }
 
 void BearerClaims::write_log(ShownClaim claim, std::uint64_t offset, LogRun text,

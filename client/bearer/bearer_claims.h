@@ -69,7 +69,8 @@ class BearerClaims {
   // Releases a claim whose work was stopped. A queue with on_uncertain=hold holds the task.
   void cut_off(ShownClaim claim, OperationCallback done);
   // Marks the task as started and restarts its lease.
-  void renew(ShownClaim claim, OperationCallback done);
+  // A lease that reaches the time limit lasts `grace` longer. REQUIRES: grace <= kGraceMax.
+  void renew(ShownClaim claim, Millis grace, OperationCallback done);
   // Stores text at `offset` of the attempt's log. REQUIRES: is_log_range(offset, text.text.size()).
   void write_log(ShownClaim claim, std::uint64_t offset, LogRun text, OperationCallback done);
   // Tells for each of up to 1,024 claims whether it is current. It writes no ledger entry.

@@ -145,6 +145,7 @@ Status BearerSession::on_tasks(const Frame& frame) {
     const std::string& queue = queues_[(run.line() - 1) % queues_.size()];
     for (std::uint32_t i = 0; i < run_size(run); ++i) {
       Delivery task = read_delivery(run, i, queue, link_.manager(), payload);
+      task.uid_base = tasks.uid_base();
       task_bytes_ = std::max(task_bytes_, bytes_of(task));
       hand_out(std::move(task));
     }

@@ -153,7 +153,8 @@ class Session : public std::enable_shared_from_this<Session> {
   std::uint64_t send_demand(const Line& line, std::uint64_t total);
   void demand_refused(std::uint64_t request, const Status& status);
   Status on_tasks(const Frame& frame);
-  Status take_run(const v1::Delivery& run, std::string_view& payload, MonoTime now);
+  Status take_run(const v1::Delivery& run, std::uint64_t uid_base, std::string_view& payload,
+                  MonoTime now);
   void pass_on_in_order(std::uint64_t through, MonoTime now);
   void end_lines();
   std::uint64_t send_end_wait(const Line& line);

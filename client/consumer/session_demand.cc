@@ -91,7 +91,7 @@ Status Session::on_tasks(const Frame& frame) {
   }
   const MonoTime now = env_.loop.now();
   for (const v1::Delivery& run : tasks.delivery()) {
-    if (!stopped_) BATON_RETURN_IF_ERROR(take_run(run, payload, now));
+    if (!stopped_) BATON_RETURN_IF_ERROR(take_run(run, tasks.uid_base(), payload, now));
   }
   pass_on_in_order(numbers_.through(), now);
   return Status();
@@ -107,7 +107,8 @@ void Session::pass_on_in_order(std::uint64_t through, MonoTime now) {
 }
 
 // Takes one task or a run of them, and removes their bytes from the front of `payload`.
-Status Session::take_run(const v1::Delivery& run, std::string_view& payload, MonoTime now) {
+Status Session::take_run(const v1::Delivery& run, std::uint64_t uid_base, std::string_view& payload,
+                         MonoTime now) {
   const std::string* queue = lines_.queue_of(run.line());
   if (queue == nullptr)
     return Status(ErrorCode::kInternal, "the manager delivered a task for an unknown line");
@@ -115,6 +116,7 @@ Status Session::take_run(const v1::Delivery& run, std::string_view& payload, Mon
   arm(now + LeaseTable::first_heartbeat_after(Millis(run.lease_ms())));
   for (std::uint32_t i = 0; i < run_size(run) && !stopped_; ++i) {
     Delivery delivery = read_delivery(run, i, *queue, manager_, payload);
+    delivery.uid_base = uid_base;
     const Token token = delivery.token;
     if (!numbers_.insert(run.number() + i) || leases_.find(token) != nullptr || !token) {
       ++env_.metrics.deliveries_dropped;

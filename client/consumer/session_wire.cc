@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/features.h"
+#include "common/base/task_uid.h"
 #include "common/base/wire/wire_ledger.h"
 #include "common/base/wire/wire_operation.h"
 #include "common/base/wire/wire_options.h"
@@ -47,7 +48,8 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
                     .progress = {},
                     .time_limit = millis_from_wire(from.time_limit_ms()),
                     .failures = from.failures(),
-                    .created = WallTime{from.created_wall_ms()}};
+                    .created = WallTime{from.created_wall_ms()},
+                    .attempt_limit = from.attempt_limit()};
   if (from.checkpoint_length() > 0)
     delivery.checkpoint = payload.substr(length, from.checkpoint_length());
   payload.remove_prefix(length + from.checkpoint_length());
@@ -56,6 +58,10 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
   if (!from.signal().empty()) delivery.signals = from_wire<std::vector<Signal>>(from.signal());
   if (from.has_options()) delivery.options = from_wire<TaskOptions>(from.options());
   return delivery;
+}
+
+std::string Delivery::uid() const {
+  return options.uid.empty() && uid_base != 0 ? uid_of_task(uid_base, task) : options.uid;
 }
 
 Status read_error(std::string_view metadata) {

@@ -26,6 +26,7 @@ add_library(baton_base STATIC
   task_options.cc
   task_signal.cc
   task_state.cc
+  task_uid.cc
   text/text_decoder.cc
   text/time_text.cc
   topic_rules.cc

@@ -55,6 +55,8 @@ inline constexpr std::string_view kTombstones = "tombstones";
 inline constexpr std::string_view kUnfinishedKeys = "unfinished_keys";
 // The settings `finished_max` and `discard_dead_after`, and a `keep_count` above a million.
 inline constexpr std::string_view kRetention = "retention";
+// The option `uid` of a task.
+inline constexpr std::string_view kUids = "uids";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

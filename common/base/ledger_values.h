@@ -133,7 +133,8 @@ struct Grant {
   std::uint32_t failures = 0;  // 0 before Rules::k7.
   WallTime created{};  // Only for bearer sessions, since it would shorten the runs of the others.
   std::vector<Signal> signals{};
-  bool has_steps = false;  // The task must not be delivered without its checkpoint.
+  bool has_steps = false;           // The task must not be delivered without its checkpoint.
+  std::uint32_t attempt_limit = 0;  // of failures. Only for bearer sessions, since Rules::k8.
 
   // Returns true if the consumer is told all about the task, also the options that only the ledger needs.
   [[nodiscard]] bool is_detailed() const { return created != WallTime(); }

@@ -64,6 +64,9 @@ inline constexpr std::size_t kMaybeAtMax = 64;
 inline constexpr Millis kLeaseMin = std::chrono::seconds(3);
 inline constexpr Millis kLeaseMax = std::chrono::hours(12);
 inline constexpr Millis kLeaseDefault = std::chrono::seconds(30);
+// How far past its time limit a claim can be renewed, so that its holder can stop the work gently.
+inline constexpr Millis kGraceMax = std::chrono::minutes(10);
+inline constexpr std::size_t kUidBytesMax = 64;
 inline constexpr Millis kAttemptTimeoutDefault = std::chrono::hours(1);
 inline constexpr std::uint32_t kMaxAttemptsDefault = 5;
 inline constexpr Millis kBackoffMin = std::chrono::seconds(1);

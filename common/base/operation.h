@@ -58,6 +58,7 @@ struct Operation {
   bool children = false;          // Suspend: wait until all children have ended.
   std::uint64_t save_number = 0;  // Save: if not 0, it must be above the claim's earlier numbers.
   std::string signal{};           // Suspend: the name of the signal to wait for.
+  Millis grace{0};                // Renew: how long the claim may outlast its time limit.
 
   [[nodiscard]] bool saves() const {
     return kind == OperationKind::kSave || kind == OperationKind::kSuspend;
@@ -88,6 +89,7 @@ struct Operation {
     }
     if (kind != OperationKind::kRelease && kind != OperationKind::kNack) cut_off = false;
     if (kind != OperationKind::kTimeOut) time_limit = Millis(0);
+    if (kind != OperationKind::kRenew) grace = Millis(0);
     if (kind != OperationKind::kNack) dead = false;
     if (kind != OperationKind::kNack && !postpones()) delay.reset();
     if (kind != OperationKind::kSuspend) {

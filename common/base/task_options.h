@@ -70,6 +70,9 @@ struct TaskOptions {
   // From feature level 8, the manager sets this where the name would mislead. A new task is a tombstone
   // only if it copies a tombstone, or if its producer sets kYes.
   TombstoneFlag tombstone = TombstoneFlag::kByName;
+  // Replaces the uid that the cluster gives the task. The ledger never sees it, and nothing checks that
+  // it is unique. Needs feature level 8.
+  std::string uid{};
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

@@ -117,7 +117,7 @@ inline constexpr std::array kFeatures{
     kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,      kBearerClaims, kInsight,
     kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,  kExchangeLists,
     kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,    kSchedules,
-    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention};
+    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,    kUids};
 
 }  // namespace needs
 

@@ -96,6 +96,15 @@ void clear_fields_of_level_7(Command& command) {
 }
 
 template <class Command>
+void clear_fields_of_level_8(Command& command) {
+  if (command.has_set_replicas()) command.mutable_set_replicas()->clear_finished_max();
+  if (command.has_operations()) {
+    for (auto& operation : *command.mutable_operations()->mutable_operation())
+      operation.clear_grace_ms();
+  }
+}
+
+template <class Command>
 void clear_newer_task_options(Command& command, FeatureLevel level) {
   if (!command.has_created()) return;
   for (auto& run : *command.mutable_created()->mutable_run()) {
@@ -112,8 +121,7 @@ void clear_newer_fields(Entry& entry, FeatureLevel level) {
   for (auto& batch : *entry.mutable_batch()) {
     for (auto& command : *batch.mutable_command()) {
       clear_newer_task_options(command, level);
-      if (level < FeatureLevel::k8 && command.has_set_replicas())
-        command.mutable_set_replicas()->clear_finished_max();
+      if (level < FeatureLevel::k8) clear_fields_of_level_8(command);
       if (level < FeatureLevel::k7) clear_fields_of_level_7(command);
       if (level < FeatureLevel::k6) clear_fields_of_level_6(command);
       if (before_5) clear_fields_of_level_5(command);

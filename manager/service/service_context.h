@@ -10,6 +10,7 @@
 #include "common/base/loop.h"
 #include "common/base/machine_time.h"
 #include "common/base/random.h"
+#include "common/base/task_uid.h"
 #include "manager/core/backup_hold.h"
 #include "manager/service/manager_metrics.h"
 
@@ -28,6 +29,7 @@ struct ServiceContext {
   };
 
   BackupHold backup_hold{};
+  UidBase uid_base = 0;  // CenterLink learns it with the feature level, and so before any grant.
 
   // Whatever deletes records must ask this right before it begins.
   [[nodiscard]] bool holds_for_backup() const { return backup_hold.is_held(loop.now()); }

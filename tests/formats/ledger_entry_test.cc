@@ -160,6 +160,17 @@ TEST_CASE("the settings for finished and dead tasks have the bytes of version 8"
                  Rules::k8);
 }
 
+TEST_CASE("the grace of a renewal has the bytes of version 8, and means nothing in version 7") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v8_grace");
+  std::string bytes = golden("ledger_entry_v8_grace", encode_entry(wire, Rules::k8));
+  check_reads_as(bytes, wire, Rules::k8);
+  bytes[0] = 7;
+  auto& renew =
+      *wire.mutable_batch(0)->mutable_command(0)->mutable_operations()->mutable_operation(0);
+  renew.clear_grace_ms();
+  check_reads_as(bytes, wire, Rules::k7);
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

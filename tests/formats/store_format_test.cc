@@ -226,6 +226,12 @@ TEST_CASE("the flag of a tombstone is the attribute 37") {
   CHECK_THAT(encode_attributes(attributes), Catch::Contains("\x25\x01\x02\x15\x04"));
 }
 
+TEST_CASE("a task's own uid is the attribute 38") {
+  TaskAttributes attributes;
+  attributes.options.uid = "own";
+  CHECK_THAT(encode_attributes(attributes), Catch::Contains("\x26\x03own\x15\x04"));
+}
+
 TEST_CASE("every option of the table is stored") {
   TaskAttributes attributes;
   for (const TaskOption& option : kTaskOptions) test::set_sample(attributes.options, option);

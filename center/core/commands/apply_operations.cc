@@ -130,7 +130,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
     case OperationKind::kRenew:
       if (!work.since(Rules::k5)) break;
       start_claim(work, slot);
-      renew_claim(work, slot);
+      renew_claim(work, slot, work.since(Rules::k8) ? operation.grace : Millis(0));
       return Verdict::kOk;
     case OperationKind::kSave:
       start_claim(work, slot);

@@ -60,11 +60,12 @@ void extend_claim(Work& work, std::uint32_t slot, Millis asked) {
   set_lease_end(work, slot, work.now_ms() + lease.count() + kTickCap.count());
 }
 
-void renew_claim(Work& work, std::uint32_t slot) {
+void renew_claim(Work& work, std::uint32_t slot, Millis grace) {
   const TaskRow& row = work.tables.rows[slot];
   const std::int64_t wanted = work.now_ms() + row.lease_ms;
   const std::int64_t latest = attempt_end_ms(work.tables, row);
-  set_lease_end(work, slot, std::min(wanted, latest) + kTickCap.count());
+  const std::int64_t end = wanted < latest ? wanted : latest + grace.count();
+  set_lease_end(work, slot, end + kTickCap.count());
 }
 
 }  // namespace baton::center

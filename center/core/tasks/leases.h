@@ -23,7 +23,7 @@ Millis time_limit_of(const Tables& tables, const TaskRow& row);
 // attempt timeout.
 void extend_claim(Work& work, std::uint32_t slot, Millis asked);
 // Extends the claim by its own lease, but not past the attempt timeout, so that a handler that hangs
-// cannot keep the task forever.
-void renew_claim(Work& work, std::uint32_t slot);
+// cannot keep the task forever. A lease that reaches that end lasts `grace` longer.
+void renew_claim(Work& work, std::uint32_t slot, Millis grace = {});
 
 }  // namespace baton::center

@@ -16,6 +16,12 @@ WallTime not_before_of(const Counters& now, std::int64_t ready_at_ms, bool has_d
   return has_delay && ready_at_ms != 0 ? now.calendar_at(ready_at_ms) : WallTime{ready_at_ms};
 }
 
+std::uint32_t attempt_limit_of(const Tables& tables, const TaskRow& row) {
+  const TaskLimits& own = limits_of(tables, row);
+  const std::uint32_t limit = own.max_attempts != 0 ? own.max_attempts : own.max_total_attempts;
+  return limit != 0 ? limit : tables.queues[row.queue].settings.max_attempts;
+}
+
 void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
   view.attempt = row.attempt;
   view.failures = row.failures;
@@ -136,6 +142,8 @@ void add_grant(const Tables& tables, const Session& session, const TaskRow& row,
     if (!tables.signals.empty()) grant.signals = tables.signals.of(row.task);
     if (session.bearer)
       grant.created = tables.members.shard(row.task.shard()).tasks.created(row.task.offset());
+    if (session.bearer && tables.counters.rules >= Rules::k8)
+      grant.attempt_limit = attempt_limit_of(tables, row);
   }
   if (tables.checkpoints.empty() && tables.progress.empty()) return;
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {

@@ -344,6 +344,8 @@ std::size_t Scheduler::add_runs(Entries::reference named, Incarnation manager, W
     run.set_user(item->stored.user());
     run.set_payload(item->schedule.payload);
     baton::to_wire(options_of_run(item->schedule, plan.runs[i]), run.mutable_options());
+    if (const UidBase base = current_uid_base(ledger_); base != 0)
+      run.mutable_options()->set_uid(uid_of_run(base, name, plan.runs[i]));
   }
   entry.awaited_position = mark.to;
   std::erase(entry.tried, manager);

@@ -63,6 +63,10 @@ Status check_option(const TaskOption& option, const std::vector<std::string>& la
   return validate_labels(labels, option.type.max);
 }
 
+bool is_uid_character(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
+}
+
 // Returns the rule that the options break, or null.
 const char* broken_rule(const TaskOptions& options) {
   if (options.backoff_max != Millis(0) && options.backoff_min > options.backoff_max)
@@ -71,6 +75,8 @@ const char* broken_rule(const TaskOptions& options) {
     return "a task has a delay or a not_before, not both";
   if (options.tombstone != TombstoneFlag::kByName && options.name.empty())
     return "tombstone needs a name";
+  if (!std::ranges::all_of(options.uid, is_uid_character))
+    return "uid may have only the characters A-Z a-z 0-9 -";
 
   if (options.latest && options.order_key.empty()) return "latest needs a key";
   if (options.latest && options.parent) return "a child cannot have the option latest";

@@ -110,6 +110,9 @@ inline constexpr auto kRows = std::to_array<TaskOption>({
   {.member = &O::tombstone, .name = "tombstone", .key = "", .rest = "", .tag = 37,
    .type = choice(kTombstoneWords, 1), .help = "whether the task is a tombstone; the manager sets it where the name would mislead",
    .since = {8, kTombstones, "the option tombstone"}, .is_inherited = false, .not_for_runs = "a run deletes no entity"},
+  {.member = &O::uid, .name = "uid", .key = "", .rest = "uid", .tag = 38,
+   .type = {ValueKind::kText, 1, kUidBytesMax}, .help = "replaces the uid that the cluster gives the task; the packages set it for a gathered child",
+   .since = {8, kUids, "the option uid"}, .is_inherited = false, .not_for_runs = "a run takes its uid from the schedule and its time"},
 
   // Relations to other tasks.
   {.member = &O::after, .name = "after", .key = "after", .rest = "after", .tag = 17,

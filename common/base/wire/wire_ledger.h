@@ -158,6 +158,7 @@ void map_fields(auto& wire, Is<HeartbeatOutcome> auto& outcome) {
   BATON_FIELD(lease_ms, grant.lease);
   BATON_FIELD(expiries, grant.expiries);
   BATON_FIELD(failures, grant.failures);
+  BATON_FIELD(attempt_limit, grant.attempt_limit);
   BATON_FIELD(created_wall_ms, grant.created);
   BATON_FIELD(percent, grant.percent);
   BATON_FIELD(time_limit_ms, grant.time_limit);
@@ -192,8 +193,8 @@ inline bool continues_run(const Grant& last, const Grant& next) {
   return id_follows(last.token, next.token) && id_follows(last.task, next.task) &&
          id_follows(last.number, next.number) && last.session == next.session &&
          last.conn_epoch == next.conn_epoch && last.line == next.line && last.lease == next.lease &&
-         last.time_limit == next.time_limit && last.created == next.created && is_fresh(last) &&
-         is_fresh(next);
+         last.time_limit == next.time_limit && last.created == next.created &&
+         last.attempt_limit == next.attempt_limit && is_fresh(last) && is_fresh(next);
 }
 
 inline void advance_in_run(Grant& grant, std::uint32_t by) {

@@ -42,6 +42,7 @@ namespace baton {
   BATON_FIELD(children, operation.children);
   BATON_FIELD(save_number, operation.save_number);
   BATON_FIELD(signal, operation.signal);
+  BATON_FIELD(grace_ms, operation.grace);
   if constexpr (requires { wire.result_lsn(); }) {
     BATON_FIELD(reason, operation.reason);
     if (kIsReading<decltype(wire)> && wire.result_lsn() == 0) return;

@@ -46,7 +46,8 @@ namespace baton {
   FIELD(latest, latest)                         \
   FIELD(max_delay, max_delay_ms)                \
   FIELD(awaited, awaited)                       \
-  FIELD(tombstone, tombstone)
+  FIELD(tombstone, tombstone)                   \
+  FIELD(uid, uid)
 
 void map_fields(auto& wire, Is<TaskOptions> auto& options) {
 #define BATON_USE(member, field) BATON_FIELD(field, options.member);

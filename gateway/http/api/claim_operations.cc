@@ -98,7 +98,12 @@ ClaimOperation read_release(Fields& fields) {
   };
 }
 
-ClaimOperation read_heartbeat(Fields& /*fields*/) { return &BearerClaims::renew; }
+ClaimOperation read_heartbeat(Fields& fields) {
+  const Millis grace = fields.duration("grace", kGraceMax).value_or(Millis(0));
+  return [grace](BearerClaims& claims, ShownClaim claim, OperationCallback done) {
+    claims.renew(claim, grace, std::move(done));
+  };
+}
 
 ClaimOperation read_progress(Fields& fields) {
   client::Progress progress = progress_in(fields);

@@ -26,6 +26,10 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
         .time("createdAt", claim.created);
     write_task_options(json, claim.options).bytes("payload", claim.payload);
     if (claim.is_tombstone()) json.flag("tombstone", true);
+    if (claim.options.uid.empty()) json.text_if_any("uid", claim.uid());
+    // The level that brings the limit also brings the grace period.
+    if (claim.attempt_limit != 0)
+      json.number("attemptLimit", claim.attempt_limit).seconds("maxGrace", kGraceMax);
     if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
     write_signals(json, claim.signals);

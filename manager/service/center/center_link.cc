@@ -182,6 +182,7 @@ void CenterLink::on_frame(const Frame& frame) {
         return reconnect(status);
       }
       note_level(grants_.feature_level(), Lsn(grants_.index()));
+      if (grants_.feature_level() != 0) context_.uid_base = grants_.uid_base();
       if (grants_.has_catalog()) catalog_version_ = grants_.catalog().version();
       if (!grants_.center().empty()) note_centers(grants_.center());
       return events_.on_grants(grants_);
@@ -205,7 +206,10 @@ void CenterLink::on_outcomes(const Frame& frame) {
   commands_.erase(found);
   note_position(Generation(outcomes_.generation()), Lsn(outcomes_.index()));
   note_level(outcomes_.feature_level(), Lsn(outcomes_.index()));
-  if (outcomes_.feature_level() != 0) catalog_version_ = outcomes_.catalog_version();
+  if (outcomes_.feature_level() != 0) {
+    catalog_version_ = outcomes_.catalog_version();
+    context_.uid_base = outcomes_.uid_base();
+  }
   done(status_from_wire(outcomes_), outcomes_);
 }
 

@@ -16,6 +16,7 @@ ReportRun report_run(const TaskAttributes& attributes,
   run.mark = attributes.mark;
   run.options = attributes.options;
   run.options.key.clear();
+  run.options.uid.clear();
   std::string().swap(run.options.headers);  // Reports may wait long, so free the memory too.
   run.taken = attributes.taken;
   if (!attributes.options.key.empty()) run.key_hash = key_hash(attributes.options.key);

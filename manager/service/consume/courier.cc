@@ -169,7 +169,7 @@ std::size_t Courier::hand_over(ConnectionId connection, std::span<const Parcel> 
     }
     if (drop_if_lost(parcel.delivery)) continue;
     if (frame_.empty() || !frame_.add(parcel)) {
-      frame_.send();
+      frame_.send(context_.uid_base);
       if (!outbox_.is_open(connection) || outbox_.is_behind(connection)) return i;
       frame_.add(parcel);
     }
@@ -177,7 +177,7 @@ std::size_t Courier::hand_over(ConnectionId connection, std::span<const Parcel> 
     context_.metrics.weight_handed_out += task_weight(1, parcel.task.payload().size());
     relay_.delivered(parcel.delivery.grant);
   }
-  frame_.send();
+  frame_.send(context_.uid_base);
   return parcels.size();
 }
 

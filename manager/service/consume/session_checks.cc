@@ -131,8 +131,10 @@ Status check_operation(const v1::Operation& operation) {
       return check_delay(operation);
     case v1::SUSPEND:
       return check_suspend(operation);
-    case v1::RELEASE:
     case v1::RENEW:
+      if (Millis(operation.grace_ms()) <= kGraceMax) return {};
+      return bad_request("the grace period is over 10 minutes");
+    case v1::RELEASE:
     case v1::HAND_OVER:
       return {};
     default:

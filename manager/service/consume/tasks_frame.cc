@@ -14,7 +14,7 @@ bool look_alike(const Grant& grant, const TaskOptions& a, const TaskOptions& b) 
   const auto shown = [](const TaskOptions& options) {
     return std::tie(options.priority, options.type, options.name, options.key, options.order_key,
                     options.fair_key, options.parent, options.retry_of, options.headers,
-                    options.tombstone);
+                    options.tombstone, options.uid);
   };
   return &a == &b || (grant.is_detailed() ? a == b : shown(a) == shown(b));
 }
@@ -32,6 +32,7 @@ void write_shown_options(const Grant& grant, const TaskOptions& options, v1::Tas
   if (!options.order_key.empty()) out.set_order_key(options.order_key);
   if (!options.fair_key.empty()) out.set_fair_key(options.fair_key);
   if (!options.headers.empty()) out.set_headers(options.headers);
+  if (!options.uid.empty()) out.set_uid(options.uid);
   out.set_parent(options.parent.value());
   out.set_retry_of(options.retry_of.value());
   out.set_tombstone(static_cast<v1::TombstoneFlag>(options.tombstone));
@@ -49,7 +50,7 @@ std::size_t bytes_in_frame(const Parcel& parcel) {
          parcel.task.payload().size() + parcel.checkpoint.size() +
          parcel.delivery.grant.progress.size() + options.type.size() + options.key.size() +
          options.order_key.size() + options.fair_key.size() + options.name.size() +
-         options.headers.size();
+         options.headers.size() + options.uid.size();
 }
 
 }  // namespace
@@ -85,8 +86,9 @@ bool TasksFrame::add(const Parcel& parcel) {
   return true;
 }
 
-void TasksFrame::send() {
+void TasksFrame::send(UidBase uid_base) {
   if (empty()) return;
+  message_.set_uid_base(uid_base);
   outbox_.push(last_->delivery.connection, message_, pieces_);
   message_.Clear();
   pieces_.clear();

@@ -10,6 +10,7 @@
 
 #include "proto/broker.pb.h"
 
+#include "common/base/task_uid.h"
 #include "common/net/reply.h"
 #include "manager/core/relay_values.h"
 #include "manager/storage/stored_task.h"
@@ -33,7 +34,7 @@ class TasksFrame {
   // REQUIRES: the parcels of a frame are for one connection.
   bool add(const Parcel& parcel);
   // Sends the frame unless it is empty, and empties it.
-  void send();
+  void send(UidBase uid_base);
 
  private:
   Outbox& outbox_;

@@ -187,6 +187,7 @@ ManualFacts manual_facts() {
       {"BATON_POSTGRES",
        "the database of baton archive and baton outbox if --postgres is not given"},
       {"BATON_TASK_ID", "the task's id; set by baton consume --exec"},
+      {"BATON_TASK_UID", "the task's identity to deduplicate by; set by baton consume --exec"},
       {"BATON_TOKEN",
        "the claim's fencing token; set by baton consume --exec and read by baton fence"},
       {"BATON_ATTEMPT", "the attempt number, from 1; set by baton consume --exec"},

@@ -176,6 +176,8 @@ OptionRule rule_of_option(const TaskOption& option) {
     return {"word", 0, 0, "be unset, because a task from the outbox cannot have a parent",
             option.type.kind == ValueKind::kBoolean ? R"("false", "0", "no")" : ""};
   }
+  if (option.is(&TaskOptions::uid))
+    return {"word", 0, 0, "be unset, because the cluster gives a task from the outbox its uid"};
   if (option.is(&TaskOptions::latest))
     return rule_of_type(kTaskOptionOf<&TaskOptions::order_key>.type);
   if (!option.is(&TaskOptions::headers)) return rule_of_type(option.type);

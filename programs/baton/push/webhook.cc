@@ -106,6 +106,7 @@ std::vector<std::string> webhook_headers(const client::Delivery& task, const Sig
   add("baton-token", std::to_string(task.token.value()));
   add("baton-attempt", std::to_string(task.attempt));
   add("baton-queue", task.queue);
+  add("baton-task-uid", task.uid());
   add("baton-task-type", task.options.type);
   add("baton-task-name", task.options.name);
   add("baton-order-key", task.options.order_key);

@@ -79,6 +79,43 @@ def test_a_list_has_an_outcome_for_each_operation_and_claims_more(a, b):
 
 
 @pytest.mark.cluster(managers=2, http=True)
+def test_the_attempt_limit_of_a_claim_tells_which_failure_is_the_last(a, b):
+    a("PATCH /queues/last", {"maxAttempts": 2})
+    for options, limit in (({}, 2), ({"maxAttempts": 1}, 1), ({"maxTotalAttempts": 3}, 3), ({"maxAttempts": 3, "maxTotalAttempts": 9}, 3)):
+        task = a.make("last", **options)
+        for failures in range(limit):
+            claim = b.claim("last")
+            assert_has_fields(claim, {"taskId": task, "failures": failures, "attemptLimit": limit})
+            b(f"POST {claim['url']}/fail", {"delay": 0})
+        assert_has_fields(a(f"GET /tasks/{task}"), {"state": "dead"})
+    a("POST /tasks", [{"queue": "last", "maxAttempts": limit} for limit in (4, 5)])
+    a("GET /queues/last")  # It waits until the ledger knows them.
+    assert [claim["attemptLimit"] for claim in b("POST /queues/last/claims?max=2")["claims"]] == [4, 5]
+
+
+@pytest.mark.cluster(managers=2, http=True)
+@pytest.mark.parametrize("limit", ["executionTimeout", "totalTimeout"])
+def test_a_heartbeat_with_a_grace_keeps_its_claim_past_the_time_limit(a, b, limit):
+    claims = []
+    for _ in range(3):
+        a.make(limit, maxExpiries=1, **{limit: 3})
+        claims.append(a.claim(limit))
+        if len(claims) == 1:
+            b(f"POST {claims[0]['url']}/heartbeat", {"grace": claims[0]["maxGrace"]})
+        else:
+            assert operate(b, on(claims[-1], "heartbeat", grace=300 if len(claims) == 2 else 1)) == ["ok"]
+    *stopping, hung = claims
+    b(f"POST {hung['url']}/heartbeat", {"grace": hung["maxGrace"] + 1}, 400)
+    await_condition(lambda: operate(b, on(hung, "heartbeat", grace=1)) == ["claim_superseded"], 60, "heartbeats do not keep it for ever")
+    assert "timeout" in a(f"GET /tasks/{hung['taskId']}")["reason"]
+    assert operate(b, *(on(claim, "fail", reason="stopped", delay=0) for claim in stopping)) == ["ok", "ok"]
+    for claim in stopping:
+        assert_has_fields(a(f"GET /tasks/{claim['taskId']}"), {"failures": 1, "expiries": 0})
+        if limit == "totalTimeout":
+            assert_has_fields(a(f"GET /tasks/{claim['taskId']}", Prefer="wait=30"), {"state": "dead"})
+
+
+@pytest.mark.cluster(managers=2, http=True)
 def test_log_lines_may_be_repeated_and_merged_at_any_manager(a, b):
     task = a.make("logging")
     claim = a.claim("logging")

@@ -70,7 +70,8 @@ def test_a_retry_has_the_same_id_and_a_larger_token_and_texts_stay_in_their_head
         assert (request.line, request.headers["webhook-id"]) == ("POST /hook?code=hush HTTP/1.1", task)
         assert {header: unquote(value) for header, value in request.headers.items() if header.startswith(("baton-", "x-"))} == {
             "baton-token": row["token"], "baton-attempt": attempt, "baton-queue": "retried", "baton-task-name": name,
-            "baton-task-type": "user.created", "baton-order-key": "alice"}
+            "baton-task-type": "user.created", "baton-order-key": "alice", "baton-task-uid": requests[0].headers["baton-task-uid"]}
+    assert requests[0].headers["baton-task-uid"].endswith(f"-{task}")
     assert int(rows[0]["token"]) < int(rows[1]["token"])
     result, = cluster.rows("task", "result", task)
     assert (result["result"], result["content_type"]) == ("[42]", "application/json")

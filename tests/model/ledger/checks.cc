@@ -147,6 +147,7 @@ Complaint same(const Grant& a, const Grant& b) {
   BATON_SAME("attempt", a.attempt, b.attempt);
   BATON_SAME("lease", a.lease, b.lease);
   BATON_SAME("granted failures", a.failures, b.failures);
+  BATON_SAME("attempt limit", a.attempt_limit, b.attempt_limit);
   BATON_SAME("granted expiries", a.expiries, b.expiries);
   BATON_SAME("time limit", a.time_limit, b.time_limit);
   BATON_SAME("checkpoint", a.checkpoint, b.checkpoint);

@@ -146,7 +146,10 @@ Command Generator::ack_of(TaskId parent) {
 }
 
 void Generator::add_wishes(Operation& op) {
-  if (wishes_.bearers && chance(20)) op.kind = OperationKind::kRenew;
+  if (wishes_.bearers && chance(20)) {
+    op.kind = OperationKind::kRenew;
+    if (oracle_.since(Rules::k8) && chance(50)) op.grace = Millis(random_.below(8'000));
+  }
   if (wishes_.saves && chance(25)) {
     op.kind = OperationKind::kSave;
     op.checkpoint = chance(60);

@@ -93,6 +93,11 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   grant.lease = Millis(lease);
   grant.expiries = task.expiries;
   if (since(Rules::k7)) grant.failures = task.failures;
+  if (since(Rules::k8) && session.bearer) {
+    grant.attempt_limit = of_queue.at(task.queue).settings.max_attempts;
+    for (const std::uint32_t own : {task.options.max_total_attempts, task.options.max_attempts})
+      if (own != 0) grant.attempt_limit = own;
+  }
   grant.time_limit = Millis(time_limit(task));
   grant.signals = task.signal_list();
   grant.has_steps = task.has_steps;

@@ -156,6 +156,8 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
     case OperationKind::kRenew:
       start(task, id);
       extend(task, std::min(now + task.lease, attempt_end(task)));
+      if (since(Rules::k8) && now + task.lease >= attempt_end(task) && !has(Mistake::kNoGrace))
+        extend(task, attempt_end(task) + op.grace.count());
       break;
     case OperationKind::kSave:
       start(task, id);

@@ -133,13 +133,23 @@ TEST_CASE_METHOD(BearerWorld, "another manager ends a bearer claim whose own is 
   CHECK(result.value().result == "the result");
 }
 
+TEST_CASE_METHOD(BearerWorld, "no other worker gets a task during the grace after its time limit") {
+  run_for(15s);  // beyond the grace of a new center
+  produce("work", {.attempt_timeout = 1s});
+  const auto claim = take_one();
+  CHECK(code_of([&](auto done) { there->renew(claim, 10s, done); }) == ErrorCode::kOk);
+  cluster.manager(1).kill(1h);
+  CHECK(tasks_of(wish(1, 10'500ms)).empty());
+  CHECK(tasks_of(wish(1, 3s)).at(0).expiries == 1);
+}
+
 TEST_CASE_METHOD(BearerWorld, "a bearer claim lasts as long as its bearer renews it, no longer") {
   const TaskId task = produce();
   const auto claim = take_one();
   CHECK_FALSE(show(task).started);
   for (int i = 0; i < 8; ++i) {  // beyond the grace of a new center
     run_for(2s);
-    CHECK(code_of([&](auto done) { there->renew(claim, done); }) == ErrorCode::kOk);
+    CHECK(code_of([&](auto done) { there->renew(claim, {}, done); }) == ErrorCode::kOk);
   }
   CHECK(show(task).started);
   // Polling does not renew a claim.
@@ -267,7 +277,7 @@ TEST_CASE_METHOD(BearerWorld,
                  "bearers are told that the center is away, and go on when it is back") {
   produce();
   const auto claim = take_one();
-  CHECK(code_of([&](auto done) { there->renew(claim, done); }) == ErrorCode::kOk);
+  CHECK(code_of([&](auto done) { there->renew(claim, {}, done); }) == ErrorCode::kOk);
   Taken& patient = wish(1, 50s);
   run_for(100ms);
   cluster.center().kill(20s);

@@ -14,7 +14,7 @@ namespace {
 
 // Session 1 claims at m; session 2 acts at n. Both are bearers.
 struct Doors : LedgerDriver {
-  Doors() {
+  explicit Doors(Rules rules = kRulesNewest) : LedgerDriver(rules) {
     send(m.incarnation, AttachSession{session_of(1), ConnEpoch(1), {}, "worker", true});
     send(n.incarnation, AttachSession{session_of(2), ConnEpoch(1), {}, "", true});
   }
@@ -45,6 +45,40 @@ struct Doors : LedgerDriver {
 };
 
 }  // namespace
+
+TEST_CASE("from level 8, renewals keep a claim for their grace after its limit, and no longer") {
+  const auto [rules, lasts] = GENERATE(table<Rules, Millis>({{Rules::k7, 2s}, {Rules::k8, 12s}}));
+  const bool is_total = GENERATE(false, true);
+  const bool goes_on_renewing = GENERATE(false, true);
+  Doors w(rules);
+  w.add(w.m, is_total ? TaskOptions{.total_timeout = 2s} : TaskOptions{.attempt_timeout = 2s});
+  const Grant grant = w.claim();
+  const auto renew = [&] {
+    Operation said = Doors::operation(++w.seq, OperationKind::kRenew, grant);
+    said.grace = 10s;
+    return w.operate(w.n, 2, said).code;
+  };
+  REQUIRE(renew() == ErrorCode::kOk);
+  for (Millis passed = 0s; passed < lasts; passed += 1s) {
+    w.tick(1s);
+    REQUIRE(w.ledger().find(grant.task).value().state == TaskState::kClaimed);
+    if (goes_on_renewing) REQUIRE(renew() == ErrorCode::kOk);
+  }
+  w.tick(1s);
+  CHECK(w.effects().transitions.at(0).cause ==
+        (is_total ? Cause::kTotalTimeout : Cause::kAttemptTimeout));
+  CHECK(renew() == ErrorCode::kClaimSuperseded);
+}
+
+TEST_CASE("a grace does not lengthen a lease that ends before the time limit") {
+  Doors w;
+  w.create(w.m, 1);
+  const Grant grant = w.claim();
+  Operation said = Doors::operation(1, OperationKind::kRenew, grant);
+  said.grace = kGraceMax;
+  REQUIRE(w.operate(w.n, 2, said).code == ErrorCode::kOk);
+  CHECK(w.ledger().find(grant.task).value().lease_left == grant.lease + kTickCap);
+}
 
 TEST_CASE("history names the holder, and finds the operation of another bearer") {
   Doors w;

@@ -125,6 +125,7 @@ Operation RandomCommands::operation() {
   operation.progress = name();
   operation.checkpoint = true;
   operation.time_limit = lease();
+  operation.grace = kGraceMax;
   operation.result_cut = operation.writer_killed = operation.cut_off = true;
   operation.step = operation.children = true;
   operation.save_number = number(UINT64_MAX - 1);

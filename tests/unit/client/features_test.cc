@@ -82,7 +82,7 @@ TEST_CASE("an old manager gets no bearer session, which it would take for a nati
   std::vector<ErrorCode> codes;
   bearers->take({"ada", {"mail"}},
                 [&](const auto& taken) { codes.push_back(taken.status().code()); });
-  bearers->renew({TaskId(1), Token(1)},
+  bearers->renew({TaskId(1), Token(1)}, {},
                  [&](const auto& result) { codes.push_back(result.status.code()); });
   world.run_for(1s);
   CHECK(codes == std::vector(2, ErrorCode::kUnsupportedVersion));

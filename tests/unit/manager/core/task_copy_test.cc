@@ -59,6 +59,10 @@ TEST_CASE("a copy replaces no task, and nobody awaits it") {
   CHECK(copy_options(stored, {}, "x") == TaskOptions{.order_key = "k"});
 }
 
+TEST_CASE("a copy is other work, and so does not inherit the uid") {
+  CHECK(copy_options({.uid = "of-the-original"}, {}, "x").uid.empty());
+}
+
 TEST_CASE("options given for a copy override the inherited ones") {
   TaskOptions given;
   given.retry_of = TaskId(ShardId(1), Offset(4));

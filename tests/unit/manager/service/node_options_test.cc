@@ -207,6 +207,22 @@ TEST_CASE("from level 8, a name that looks like a tombstone's is flagged, also a
   CHECK(world.created_runs().at(2).options().tombstone() == v1::TOMBSTONE_BY_NAME);
 }
 
+TEST_CASE("a task's uid is not reported to the ledger") {
+  NodeWorld world;
+  world.center.feature_level = 8;
+  world.center.start();
+  world.start_registered();
+  std::vector<v1::TaskOptions> options(1);
+  options[0].set_uid("own");
+  options[0].set_type("mail");
+  const v1::Produced produced =
+      world.produce(*world.client(), OptionsWorld::request(1, {"a"}, options), {"a"});
+  REQUIRE(produced.run(0).code() == v1::OK);
+  world.until([&] { return world.center.created_hi == 2; });
+  CHECK(world.created_runs().at(1).options().type() == "mail");
+  CHECK(world.created_runs().at(1).options().uid().empty());
+}
+
 TEST_CASE_METHOD(OptionsWorld, "a named task that came before the center did is not overtaken") {
   center.stop();
   kill();
