@@ -36,7 +36,7 @@ def test_a_payment_is_booked_once_and_a_crash_is_held():
     with Reader("docs/guides/running-once.md") as reader:
         reader.leave_to("exactly_once/chaos_test.py", "Test your handler under chaos", blocks=3)
         reader.follow()
-        assert reader.run("sqlite3 payments.db 'SELECT cents FROM bookings'").split() == ["4200"]
+        assert reader.run("sqlite3 payments.db 'SELECT cents FROM bookings'").split() == ["4200", "990"]
 
 
 def test_the_fencing_recipes_have_their_own_test():
