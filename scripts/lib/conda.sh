@@ -29,6 +29,13 @@ install_django() {
   install_from_conda django pytest django=6.0 psycopg pytest{,-timeout,-xdist}
 }
 
+# Web frameworks and other libraries that applications use with the Python package, and the oldest Django that it supports.
+install_frameworks() {
+  install_from_conda frameworks pytest python=3.13 django=6 flask flask-sqlalchemy sqlalchemy=2.1 greenlet fastapi uvicorn httpx \
+    pydantic sentry-sdk psycopg eventlet gevent pytest{,-django,-timeout,-xdist}
+  install_from_conda oldest-django pytest python=3.11 django=4.2 psycopg pytest{,-django}
+}
+
 # The version of Debian 13, which is stricter about TLS than that of Debian 12.
 install_newer_libcurl() {
   install_from_conda libcurl curl curl=8.14

@@ -18,6 +18,7 @@ RABBITMQ = Build("install_amqp_reference", 3)
 RUNTIMES = Build("install_client_runtimes", 4)
 LIBCURL = Build("install_newer_libcurl", 1)
 DJANGO = Build("install_django", 2)
+FRAMEWORKS = Build("install_frameworks", 3)
 KUBERNETES = Build("install_container_tools", 3)
 
 CORE = "center manager common proto"
@@ -189,6 +190,11 @@ OTHER_CLIENTS = [
     under_asan(CELERY),
     integration("amqp/clients", 2, "AMQP clients in other languages, at Baton and at RabbitMQ.",
                 "amqp/clients", "gateway", RABBITMQ, packages="amqp"),
+    integration("frameworks/python", 4, "The Python package with Django, Flask, FastAPI, Sentry, pydantic, eventlet and gevent.",
+                "frameworks -frameworks/js", "packages/python docs/guides/frameworks.md", FRAMEWORKS,
+                python=f"{CONDA}/frameworks/bin/python3"),
+    integration("frameworks/js", 4, "The JavaScript package with Next.js, NestJS, Sentry, Jest and Vitest, and on Bun and Deno.",
+                "frameworks/js", "packages/js docs/guides/frameworks.md tests/integration/frameworks"),
     integration("shop", 2, "The example application, from its one command and as a copy.", "shop", "examples packages",
                 packages="wheel", options="-n0"),
     integration("packages/oldest", 10, "Both client packages on the oldest Python and Node.js.",

@@ -1,0 +1,53 @@
+"""What Sentry's SDK for Python reports of a worker. It sends its last events as the worker ends, so the cases count after that."""
+import pytest
+
+from tests.integration.frameworks.sentry_receiver import exception_of, text_of
+
+pytestmark = pytest.mark.slow
+
+
+@pytest.fixture(autouse=True)
+def project(site, sentry):
+    site.use_python()
+    site.add_samples("python-sentry")
+    site.follow("In Python")
+
+
+@pytest.mark.parametrize("task, function, flags", [("divide", "divide", ""), ("divide", "divide", "--threads"),
+                                                   ("divide", "divide", "--single-process"), ("divide_async", "divide_async", ""),
+                                                   ("divide_in_a_step", "<lambda>", "")])
+def test_each_failed_attempt_is_one_event_with_the_name_and_the_traceback(site, sentry, task, function, flags):
+    worker = site.worker(flags)
+    assert site.outcome(site.send(task, maxAttempts=2, backoffMin="10ms")) == "dead"
+    assert worker.terminate() == 0
+    assert [exception_of(event) for event in sentry.events] == [("ZeroDivisionError", "division by zero", function)] * 2
+    for event in sentry.events:
+        assert (event["level"], event["logger"]) == ("error", "baton_client") and task in text_of(event)
+
+
+@pytest.mark.parametrize("task, options, cause", [("crash", {}, "killed by signal 9"),
+                                                  ("hang", {"executionTimeout": "1s"}, "timeout after 1 s"),
+                                                  ("resist", {"executionTimeout": "1s"}, "timeout after 1 s")])
+def test_a_crash_and_a_stop_at_the_time_limit_are_one_event_with_the_name_and_the_cause(site, sentry, task, options, cause):
+    worker = site.worker("--grace 1s")
+    assert site.outcome(site.send(task, **options)) == "dead"
+    sentry.await_events(1)  # It must not wait for another task.
+    assert worker.terminate() == 0
+    event, = sentry.events
+    assert event["level"] == "error" and task in text_of(event) and cause in text_of(event)
+
+
+def test_postponing_and_suspending_are_no_events(site, sentry):
+    worker = site.worker()
+    assert [site.result(site.send(task)) for task in ("postpone", "suspend")] == ["later", "awake"]
+    assert site.outcome(site.send("divide")) == "dead"  # Its event shows that the SDK was at work.
+    assert worker.terminate() == 0
+    assert [exception_of(event)[2] for event in sentry.events] == ["divide"]
+
+
+@pytest.mark.parametrize("task", ["divide", "divide_async"])
+def test_no_event_is_lost_when_its_process_is_replaced(site, sentry, task):
+    worker = site.worker("--max-tasks-per-child 1")
+    assert [site.outcome(sent) for sent in [site.send(task) for _ in range(3)]] == ["dead"] * 3
+    assert worker.terminate() == 0
+    assert [exception_of(event)[2] for event in sentry.events] == [task] * 3

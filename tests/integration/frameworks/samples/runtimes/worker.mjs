@@ -1,0 +1,3 @@
+import { app } from "./shop.mjs";
+
+app.work();
