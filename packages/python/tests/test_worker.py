@@ -7,11 +7,13 @@ import os
 import signal
 import subprocess
 import threading
+from itertools import permutations
 from pathlib import Path
 
 import pytest
 
 from baton_client import App
+from programs import has_ended
 from support import PATIENCE, raises, wait_for
 
 
@@ -35,12 +37,6 @@ def strict_proxy(cluster_url):
         threading.Thread(target=server.serve_forever).start()
         yield f"127.0.0.1:{server.server_port}"
         server.shutdown()
-
-
-def has_ended(pid):
-    with contextlib.suppress(OSError):
-        return not Path(f"/proc/{pid}/cmdline").read_bytes()
-    return True
 
 
 def processes_of_a_pair(task):
@@ -80,7 +76,10 @@ def test_a_handler_that_holds_the_gil_dies_with_the_worker_and_so_does_its_progr
 @pytest.mark.slow
 def test_a_worker_that_cannot_replace_a_process_drains_and_exits(tasks, start_worker, output, tmp_path):
     for stops, (change, cause) in enumerate([("renamed", "removed or redefined"), ("broken", "does not start")], 1):
-        worker, neighbour = start_worker("--concurrency=2"), tasks.meet.send(change, f"go-{change}")
+        worker = start_worker("--concurrency=2")
+        for run in [tasks.meet.send(*pair) for pair in permutations([f"{change}-a", f"{change}-b"])]:  # Both processes start.
+            run.wait(PATIENCE)
+        neighbour = tasks.meet.send(change, f"go-{change}")
         wait_for((tmp_path / change).exists)
         with raises("task_failed", "exited with code 3"):
             (run := tasks.crash.send()).wait(PATIENCE)
