@@ -4,9 +4,10 @@ import argparse
 import sys
 
 from .errors import BatonError
-from .runner import import_app
+from .runner import import_app, load
 from .sending import schedules
 from .worker.command import add_flags, check_flags, run_worker
+from .worker.reloading import watch
 
 parser = argparse.ArgumentParser(prog="python -m baton_client")
 commands = parser.add_subparsers(dest="command", required=True)
@@ -21,7 +22,8 @@ flags = parser.parse_args()
 try:
     if flags.command == "work":
         check_flags(work, flags)
-        run_worker(flags.app, flags)
+        if not (flags.reload and watch()):
+            run_worker(flags, load)
     else:
         app = import_app(flags.app)
         for name, change in schedules.sync(app.internals.sender.backend, app.name, app.internals.schedules, flags.prune):

@@ -51,7 +51,7 @@ class Recorder(Backend):
             self._end(claim, await (running if handler.is_async else asyncio.to_thread(lambda: block(running))))
 
     async def _run(self, handler: Handler, claim: Claim) -> Object:
-        return dict(await Execution(claim, self, self._app.sender).run(handler, self._app.run_hooks))
+        return dict(await Execution(claim, self, self._app).run(handler))
 
     def _attempts(self) -> Iterator[tuple[Handler, Claim]]:
         for task in self._tasks.values():

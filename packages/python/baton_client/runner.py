@@ -1,9 +1,9 @@
 """The program of a process that runs handlers: one at a time in its main thread, or, if it is shared, many in a loop and in threads."""
 
 import asyncio
-import fcntl
-import functools
+import contextvars
 import importlib
+import inspect
 import itertools
 import os
 import selectors
@@ -11,113 +11,165 @@ import signal
 import socket
 import sys
 import threading
+from collections.abc import Callable, Coroutine, Iterable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
-from contextlib import suppress
+from contextlib import closing, suppress
 from time import monotonic
+from typing import Any
 
 from .app import App
-from .errors import from_problem
+from .endings import summary_of
+from .errors import from_problem, invalid
+from .execution import WorkerExecution
 from .internals import Internals
 from .running.claim import Claim, Operation
 from .running.context import running_context
-from .running.handler import Handler
+from .running.masking import masked
 from .sending.handler_sends import handler_sends
 from .transport.waiting import block
+from .values import logger
 from .worker import UNSTARTED
-from .worker.messages import Assign, Begin, Blocked, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, from_line, to_line
+from .worker.isolation import ATOMIC_WRITE, die_with_supervisor, leave_signals_to_supervisor, save_signals, send_whole
+from .worker.messages import Assign, Begin, Blocked, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, Up, from_line, to_line
 from .worker.output import capture_logging, capture_streams
-from .workflows.job import Execution, running_job
+from .workflows.job import running_job
 
-_IMPORT_TIMEOUT = 300
 _LOG_PIECE = 16384
 
 
 class Runner:
     """A thread listens on `control`. Tasks for the main thread come on `work`, which saves a switch of threads for each."""
 
-    def __init__(self, app: Internals, work: socket.socket, control: socket.socket) -> None:
-        self._app, self._work, self._control = app, work, control
+    def __init__(self, app: Internals, work: socket.socket, control: socket.socket, is_child: bool) -> None:
+        self._app, self._work, self._control, self._is_child = app, work, control, is_child
         self._sending = threading.RLock()
-        self._executions: dict[str, Execution] = {}
-        self._coroutines: dict[str, asyncio.Task[None]] = {}
+        self._executions: dict[str, WorkerExecution] = {}
+        self._last_stop = ""  # It may overtake its task, which comes on the other socket.
         self._saves: dict[int, Future[None]] = {}
         self._save_numbers = itertools.count()
+        self._pid = os.getpid()
+        self._context = contextvars.copy_context()  # The start hooks add to it, and each attempt gets a copy.
+        self._asyncio = asyncio.Runner(loop_factory=asyncio.new_event_loop)
+        self._loop: asyncio.AbstractEventLoop | None = None  # Only a shared runner keeps its loop running.
 
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
         handlers = {name: HandlerInfo(handler.queue, handler.is_async, handler.defaults) for name, handler in self._app.handlers.items()}
         self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings))
-        with self._work.makefile("rb") as lines:
+        with self._work.makefile("rb") as lines, closing(self._asyncio), suppress(ConnectionError):
             messages = map(from_line, lines)
-            begin = next(messages, None)
-            if isinstance(begin, Begin) and begin.shared_slots:
-                return asyncio.run(self._serve_shared(begin.shared_slots))
-            threading.Thread(target=self._listen, daemon=True).start()
-            next_task = selectors.DefaultSelector()
-            next_task.register(self._work, selectors.EVENT_READ)
-            for task in messages:
-                assert isinstance(task, Assign)
-                block(self._attempt(*self._accept(task)))
-                next_task.select()  # Linux would also wake a blocked read when the supervisor takes what was written.
+            if not isinstance(begin := next(messages, None), Begin):
+                return
+            if begin.shared_slots:
+                self._loop = self._asyncio.get_loop()
+                asyncio.set_event_loop(self._loop)
+            problem = next(self._call_hooks(self._app.start_hooks, "start"), "")
+            capture_logging()
+            self._send(Up(problem))
+            if problem:
+                return
+            if self._loop:
+                self._serve_shared(self._loop, begin.shared_slots)
+            else:
+                self._serve_alone(messages)
+            list(self._call_hooks(self._app.stop_hooks, "stop"))
 
-    async def _serve_shared(self, slots: int) -> None:
-        self._loop = asyncio.get_running_loop()
+    def _call_hooks(self, hooks: Iterable[Callable[[], object]], kind: str) -> Iterator[str]:
+        """Yields a problem for each hook that fails."""
+        for hook in hooks:
+            try:
+                if inspect.iscoroutine(outcome := self._context.run(hook)):
+                    self._asyncio.run(outcome, context=self._context)
+            except Exception as error:
+                logger.exception("%s", problem := f"the {kind} hook {getattr(hook, '__name__', hook)} has failed")
+                yield f"{problem}: {masked(summary_of(error))}"
+
+    def _serve_alone(self, tasks: Iterator[Message]) -> None:
+        threading.Thread(target=self._listen, daemon=True).start()
+        restore_signals = save_signals()
+        with selectors.DefaultSelector() as next_task:
+            next_task.register(self._work, selectors.EVENT_READ)
+            while True:
+                while not next_task.select(1):  # Linux would wake a blocked read at each report, and Windows would hold Ctrl-C back.
+                    pass
+                if not isinstance(task := next(tasks, None), Assign):
+                    return
+                attempt, context = self._attempt(task, self._accept(task)), self._context.copy()
+                ending = self._asyncio.run(attempt, context=context) if self._is_async(task) else context.run(lambda: block(attempt))
+                restore_signals()
+                self._send(Report(task.token, ending))
+
+    def _serve_shared(self, loop: asyncio.AbstractEventLoop, slots: int) -> None:
         self._threads = ThreadPoolExecutor(slots + 1, "baton")
+        self._tasks: set[asyncio.Task[None]] = set()  # A loop has only weak references to them.
         try:
-            await self._loop.run_in_executor(self._threads, self._listen)
-        except asyncio.CancelledError:  # A handler has ended the loop. The listening thread would keep this process alive without it.
+            loop.run_until_complete(loop.run_in_executor(self._threads, self._listen))
+        except BaseException:  # A handler has ended the loop. The listening thread would keep this process alive without it.
+            logger.exception("the event loop has ended")
             os._exit(1)
 
     def _listen(self) -> None:
         with suppress(ConnectionError), self._control.makefile("rb") as lines:
             for line in lines:
                 self._obey(from_line(line))
-        if self._executions:  # The supervisor has died, on a system where _die_with_supervisor() does nothing.
+        if self._executions and self._is_child:  # The supervisor has died, on a system where die_with_supervisor() does nothing.
             os.killpg(os.getpid(), signal.SIGKILL)
 
     def _obey(self, message: Message) -> None:
         match message:
-            case Assign(start_by=start_by):
-                handler, execution = self._accept(message)
-                if handler.is_async:
-                    self._loop.call_soon_threadsafe(self._start, handler, execution, start_by)
-                else:
-                    self._threads.submit(lambda: block(self._attempt(handler, execution, start_by)))
-            case Lost(token=token, cancel=cancel):
-                if lost := self._executions.get(token):
-                    lost.lost = True
-                if cancel and (coroutine := self._coroutines.get(token)):
-                    self._loop.call_soon_threadsafe(coroutine.cancel)
-                    if (running := asyncio.current_task(self._loop)) is not coroutine and running in list(self._coroutines.values()):
-                        self._send(Blocked(token))
+            case Assign() if self._loop and self._is_async(message):
+                self._loop.call_soon_threadsafe(self._start, self._share(message, self._accept(message)))
+            case Assign():
+                attempt = self._share(message, self._accept(message))
+                self._threads.submit(lambda: self._context.copy().run(lambda: block(attempt)))
+            case Lost(token=token, stop=False) if lost := self._executions.get(token):
+                lost.lost = True
+            case Lost(token=token, stop=True):
+                self._last_stop = token
+                if (stopped := self._executions.get(token)) and stopped.stop():
+                    self._send(Blocked(token))
             case Saved(number=number, problem=problem) if problem:
                 self._saves.pop(number).set_exception(from_problem(problem))
             case Saved(number=number):
                 self._saves.pop(number).set_result(None)
 
-    def _accept(self, task: Assign) -> tuple[Handler, Execution]:
-        execution = self._executions[task.claim.token] = Execution(task.claim, self, self._app.sender)
-        return self._app.handlers[task.handler], execution
+    def _is_async(self, task: Assign) -> bool:
+        return not task.failure and self._app.handlers[task.handler].is_async
 
-    def _start(self, handler: Handler, execution: Execution, start_by: float) -> None:
-        self._coroutines[execution.claim.token] = self._loop.create_task(self._attempt(handler, execution, start_by))
+    def _accept(self, task: Assign) -> WorkerExecution:
+        execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, self._complete)
+        execution.lost |= self._last_stop == task.token
+        return execution
 
-    async def _attempt(self, handler: Handler, execution: Execution, start_by: float | None = None) -> None:
-        token, ending = execution.claim.token, UNSTARTED
-        if start_by:
-            self._send(Started(token))
-        if not execution.lost and (not start_by or monotonic() < start_by):  # Another handler may have blocked the loop.
-            ending = {"op": "fail", "reason": "the handler was interrupted"}
-            with suppress(KeyboardInterrupt, asyncio.CancelledError):
-                ending = await execution.run(handler, self._app.run_hooks)
-        del self._executions[token]
-        self._coroutines.pop(token, None)
-        self._send(Report(token, ending))
+    def _start(self, attempt: Coroutine[Any, Any, None]) -> None:
+        self._tasks.add(task := asyncio.create_task(attempt, context=self._context.copy()))
+        task.add_done_callback(self._tasks.remove)
+
+    async def _share(self, task: Assign, execution: WorkerExecution) -> None:
+        self._send(Started(task.token))
+        execution.lost |= monotonic() >= task.start_by  # Another handler may have blocked the loop.
+        self._send(Report(task.token, await self._attempt(task, execution)))
+
+    async def _attempt(self, task: Assign, execution: WorkerExecution) -> Operation:
+        try:
+            if task.failure:
+                execution.tell(task.failure, self._app.handlers.get(task.handler))
+                return {"op": "complete"}
+            return UNSTARTED if execution.lost else await execution.run(self._app.handlers[task.handler])
+        finally:
+            del self._executions[task.token]
+
+    def _complete(self, coroutine: Coroutine[Any, Any, Any]) -> None:
+        if (loop := self._asyncio.get_loop()).is_running():
+            asyncio.run_coroutine_threadsafe(coroutine, loop).result()
+        else:
+            self._asyncio.run(coroutine, context=contextvars.copy_context())
 
     def _send(self, message: Message) -> None:
         line = to_line(message)
-        with self._sending, suppress(ConnectionError):
-            self._work.sendall(line)
+        if len(line) <= ATOMIC_WRITE or os.getpid() == self._pid:  # A fork could be killed in the middle of a long line.
+            with self._sending, suppress(ConnectionError):
+                send_whole(self._work, line)
 
     def log(self, claim: Claim, text: str) -> None:
         for start in range(0, len(text), _LOG_PIECE):
@@ -127,36 +179,13 @@ class Runner:
         self._send(Report(claim.token, operation))
 
     def save(self, claim: Claim, operation: Operation) -> Future[None]:
+        if os.getpid() != self._pid:
+            raise invalid("a process that the handler has forked cannot save a checkpoint or a step")
         number = next(self._save_numbers)
         saved = self._saves[number] = Future[None]()
         saved.set_running_or_notify_cancel()  # From here on it cannot be cancelled, and so takes its answer in any case.
         self._send(Save(claim.token, number, operation))
         return saved
-
-
-def _die_with_supervisor(lifeline: int) -> None:
-    """Has Linux kill this process group when the other end is closed. Unlike a thread, that works while a handler holds the GIL."""
-    if sys.platform == "linux":
-        fcntl.fcntl(lifeline, fcntl.F_SETOWN, -os.getpid())
-        fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
-        fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
-
-
-def _leave_signals_to_supervisor() -> None:
-    """systemd signals every process of a service. SIG_IGN would be inherited by the programs that a handler starts."""
-    usual = {number: signal.signal(number, lambda *_: None) for number in (signal.SIGTERM, signal.SIGINT)}
-    forking = threading.local()
-
-    # A forked child would lose a SIGTERM that arrives before it has the usual handlers, so the signals are blocked until then.
-    def block_signals() -> None:
-        forking.mask = signal.pthread_sigmask(signal.SIG_BLOCK, usual)
-
-    def unblock_signals() -> None:
-        signal.pthread_sigmask(signal.SIG_SETMASK, forking.mask)
-
-    for number, handler in usual.items():
-        os.register_at_fork(after_in_child=functools.partial(signal.signal, number, handler))
-    os.register_at_fork(before=block_signals, after_in_parent=unblock_signals, after_in_child=unblock_signals)
 
 
 def import_app(target: str) -> App:
@@ -173,24 +202,29 @@ def import_app(target: str) -> App:
     return app
 
 
+def load(target: str, is_child: bool = False) -> Callable[[socket.socket, socket.socket], None]:
+    """Imports the app, and returns the function that serves it."""
+    capture_streams()
+    app = import_app(target)
+
+    def serve(work: socket.socket, control: socket.socket) -> None:
+        work.settimeout(None)  # The app may have given sockets a default timeout.
+        control.settimeout(None)
+        with work, control:
+            Runner(app.internals, work, control, is_child).serve()
+    return serve
+
+
 def main() -> None:
     work, control, lifeline = map(int, sys.argv[2:])
     for descriptor in (work, control, lifeline):
         os.set_inheritable(descriptor, False)
-    _die_with_supervisor(lifeline)
-    _leave_signals_to_supervisor()
+    die_with_supervisor(lifeline)
+    leave_signals_to_supervisor()
     # What a handler forks must not write to the supervisor.
     os.register_at_fork(after_in_child=lambda: (running_job.set(None), running_context.set(None), handler_sends.set(None)))
-    capture_streams()
-    signal.alarm(_IMPORT_TIMEOUT)
-    app = import_app(sys.argv[1])
-    signal.alarm(0)
-    capture_logging()
-    # The app may have replaced the class of sockets, as gevent does, or given them a default timeout.
-    with socket.socket(fileno=work) as work_socket, socket.socket(fileno=control) as control_socket:
-        work_socket.settimeout(None)
-        control_socket.settimeout(None)
-        Runner(app.internals, work_socket, control_socket).serve()
+    serve = load(sys.argv[1], is_child=True)
+    serve(socket.socket(fileno=work), socket.socket(fileno=control))  # The app may have replaced the class of sockets, as gevent does.
 
 
 if __name__ == "__main__":

@@ -11,6 +11,7 @@ import pytest
 
 from baton_client import App
 from baton_client.testing import dev_cluster
+from programs import Program
 from support import PATIENCE, ROOT
 
 
@@ -80,6 +81,11 @@ def start_python(tasks, tmp_path, cleanup):
 @pytest.fixture
 def start_worker(start_python):
     return lambda *flags, app="sample:app", **options: start_python("-m", "baton_client", "work", app, *flags, **options)
+
+
+@pytest.fixture
+def program(queue, start_worker, tmp_path, cleanup):
+    return Program(tmp_path, cleanup.enter_context(contextlib.closing(App())), queue, start_worker)
 
 
 @pytest.fixture

@@ -119,7 +119,9 @@ def test_a_result_has_the_arguments_the_value_the_times_and_the_worker(tasks):
     task = tasks.echo.using(priority=7)
     result = task.enqueue(1, TEXT, (2,), **arguments[1])
     assert (result.status, result.attempts, result.started_at) == ("READY", 0, None)
+    enqueued_at = result.enqueued_at
     assert value_of(result) == list(arguments)
+    assert result.enqueued_at == enqueued_at <= result.started_at
     found = tasks.echo.get_result(result.id)
     assert found == result
     assert (found.task, (found.args, found.kwargs), found.worker_ids, found.errors) == (task, arguments, ["main"], [])
@@ -291,6 +293,21 @@ def test_the_worker_prints_each_of_djangos_records_once(cluster, tasks):
             assert process.said().count("state=RUNNING") == 1
 
 
+@pytest.mark.parametrize("name, flags", [("children", []), ("alone", ["--single-process"])])
+def test_manage_py_prepares_each_process_and_its_path_reaches_no_program(cluster, tasks, name, flags):
+    result = kept(cluster, name, tasks.surroundings).enqueue()
+    with mock.patch.dict(os.environ, PYTHONPATH="/given"), worker(cluster, name, "--backend", "anywhere", "--queue", name, *flags):
+        assert value_of(result) == {"prepared": True, "PYTHONPATH": "/given", "headers": {}}
+
+
+def test_a_failure_is_printed_once_whether_django_or_the_worker_logs_it(cluster, tasks):
+    with worker(cluster, "failing", "--backend", "anywhere", "--queue", "failing") as process:
+        reaches("FAILED", kept(cluster, "failing", tasks.flaky).enqueue(1))
+        reaches("FAILED", kept(cluster, "failing", tasks.misbehave).enqueue("crash"))
+    assert re.findall(r"ERROR (\S+): .*(shop.tasks.\w+)", process.said()) == [("django.tasks", "shop.tasks.flaky"),
+                                                                              ("baton_client", "shop.tasks.misbehave")]
+
+
 def test_a_missing_outbox_names_the_command_that_creates_it(postgres, tasks):
     postgres.run("ALTER SCHEMA baton RENAME TO away")
     try:
@@ -322,7 +339,8 @@ def test_a_view_makes_a_task_exactly_if_its_transaction_commits(cluster, postgre
 def test_the_outbox_heeds_savepoints_and_run_after_and_shows_a_refusal(cluster, postgres, tasks):
     task, time = tasks.echo.using(backend="outbox"), timezone.now() + timedelta(seconds=2)
     cluster.baton("queue", "set", "tiny", "--max-bytes", "1KiB")
-    assert reaches("READY", task.using(queue_name="new").enqueue()).attempts == 0
+    waiting = task.using(queue_name="new").enqueue()
+    assert task.get_result(waiting.id) == waiting and waiting.attempts == 0
     with relay(cluster, postgres):
         with transaction.atomic():
             result = reaches("READY", task.using(run_after=time).enqueue(TEXT, "\0"))

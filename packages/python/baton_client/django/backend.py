@@ -5,7 +5,7 @@ import math
 import re
 import uuid
 from collections.abc import Mapping, Sequence
-from datetime import timedelta
+from datetime import datetime, timedelta
 from functools import cached_property
 from typing import Any
 
@@ -21,8 +21,9 @@ from django.utils.json import normalize_json
 
 from ..app import App
 from ..errors import BatonError
+from ..running.handler import ENQUEUED_HEADER
 from ..sending.task import Task as BatonTask
-from ..values import Object, utf8
+from ..values import Object, timestamp, utf8
 from .discovery import find_task
 from .options import Options
 from .results import add_outcome, error_without_exception, local_time, new_result, update
@@ -31,9 +32,11 @@ _QUEUE = r"[A-Za-z0-9_.:/+-]{1,200}"
 _QUEUE_RULE = "the name of a queue must have 1 to 200 of the characters A-Z a-z 0-9 - _ . : / +"
 _SEARCH_PAGES_MAX = 4096  # The cluster looks at about 260,000 tasks for a page.
 _ROW_OF_OUTBOX = """
-    SELECT options ->> 'taskType', payload, to_json(enqueued_at), NULL FROM baton.outbox WHERE key = %(key)s AND queue = %(queue)s
+    SELECT options ->> 'taskType', payload, to_json(enqueued_at), options -> 'headers' ->> %(header)s, NULL
+    FROM baton.outbox WHERE key = %(key)s AND queue = %(queue)s
     UNION ALL
-    SELECT options ->> 'taskType', payload, to_json(enqueued_at), reason FROM baton.outbox_refused WHERE key = %(key)s AND queue = %(queue)s
+    SELECT options ->> 'taskType', payload, to_json(enqueued_at), options -> 'headers' ->> %(header)s, reason
+    FROM baton.outbox_refused WHERE key = %(key)s AND queue = %(queue)s
     LIMIT 1"""
 # Django makes a back end for each thread and each async request. They share one app, with its connections and hooks.
 _shared: dict[tuple[str, str], Options] = {}
@@ -79,6 +82,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
         self.validate_task(task)
         payload = normalize_json({"args": args, "kwargs": kwargs, "priority": task.priority})
         options: Object = {**self.checked_options.of_tasks, "queue": task.queue_name, "priority": _priority(task.priority)}
+        options["headers"] = {ENQUEUED_HEADER: (now := timestamp(datetime.now().astimezone()))}
         if time := task.run_after:
             time = time if timezone.is_aware(time) else timezone.make_aware(time, timezone.get_default_timezone())
             payload["run_after"] = time.isoformat()
@@ -93,7 +97,7 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
             error.add_note("The option outbox needs `baton outbox init` on this database, and a role that may use the schema baton.")
             raise
         result_id = run.id or f"{run.key}@{run.queue}"
-        result = new_result(task, self.alias, result_id, task.queue_name, payload, timezone.now())
+        result = new_result(task, self.alias, result_id, task.queue_name, payload, local_time(now))
         task_enqueued.send(type(self), task_result=result)
         return result
 
@@ -121,7 +125,8 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
             raise TaskResultDoesNotExist(f"the arguments of task {result_id} were not kept. For later tasks, run "
                                          f"`baton queue set {info['queue']} --keep all`")
         payload = cluster.read(f"/tasks/{task_id}/payload") if info["payloadBytes"] else {}
-        result = self._new_result(task, result_id, info["queue"], payload, info.get("createdAt"))
+        headers = cluster.read(f"/tasks/{task_id}/headers").get("headers", {})
+        result = self._new_result(task, result_id, info["queue"], payload, headers.get(ENQUEUED_HEADER, info.get("createdAt")))
         add_outcome(result, cluster, info)
         return result
 
@@ -143,11 +148,12 @@ class Backend(BaseTaskBackend):  # type: ignore[misc]
             return None
         key, _, queue = result_id.rpartition("@")
         with connections[self.checked_options.outbox].cursor() as cursor:
-            cursor.execute(_ROW_OF_OUTBOX, {"key": key, "queue": queue})
+            cursor.execute(_ROW_OF_OUTBOX, {"key": key, "queue": queue, "header": ENQUEUED_HEADER})
             if not (row := cursor.fetchone()):
                 return None
-        path, payload, enqueued_at, refusal = row
-        result = self._new_result(self._task_of(result_id, path), result_id, queue, json.loads(bytes(payload) or b"{}"), enqueued_at)
+        path, payload, written_at, given, refusal = row
+        task = self._task_of(result_id, path)
+        result = self._new_result(task, result_id, queue, json.loads(bytes(payload) or b"{}"), given or written_at)
         if refusal is not None:
             update(result, status=TaskResultStatus.FAILED, errors=[error_without_exception(refusal)])
         return result

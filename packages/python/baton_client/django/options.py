@@ -10,7 +10,7 @@ from ..app import App
 from ..errors import BatonError
 from ..sending.task import to_fields
 
-_OF_APP = ("url", "secret", "secret_file", "tls_dir", "send_timeout", "spread")
+_OF_APP = ("url", "secret", "secret_file", "tls_dir", "send_timeout", "spread", "task_logs")
 _OF_TASKS = ("attempts", "max_expiries", "backoff", "timeout")
 _NAMES = (*_OF_APP, *_OF_TASKS, "outbox", "imports")
 

@@ -4,6 +4,7 @@ from concurrent.futures import Future
 from contextvars import ContextVar
 from typing import Protocol
 
+from ..endings import Stopped
 from ..sending.sender import Sender
 from .claim import Claim, Operation
 
@@ -17,15 +18,27 @@ class Reporter(Protocol):
 
 
 class Context:
-    def __init__(self, claim: Claim, reporter: Reporter, sender: Sender) -> None:
-        self.claim, self.reporter, self.sender = claim, reporter, sender
-        self.lost = False
+    def __init__(self, claim: Claim, reporter: Reporter, sender: Sender, keeps_log: bool) -> None:
+        self.claim, self.reporter, self.sender, self._keeps_log = claim, reporter, sender, keeps_log
+        self.lost = self.stopped = False
+        self.failures, self.expiries = claim.failures, claim.expiries
+        self.is_failure_logged = False  # Django logs the failures of its own tasks.
         self.has_own_checkpoint = bool(claim.checkpoint or claim.checkpoint_base64) and not claim.has_steps()
 
+    def check_stop(self) -> None:
+        if self.stopped:
+            raise Stopped
+
+    def write(self, text: str) -> None:
+        if self._keeps_log:
+            self.reporter.log(self.claim, text)
+
     def log(self, line: str) -> None:
-        self.reporter.log(self.claim, line.removesuffix("\n") + "\n")
+        self.write(line.removesuffix("\n") + "\n")
 
     def save(self, operation: Operation) -> Future[None]:
+        if operation.get("step"):
+            self.failures = self.expiries = 0
         return self.reporter.save(self.claim, operation)
 
 

@@ -6,6 +6,7 @@ import inspect
 import json
 import math
 import re
+from asyncio import CancelledError
 from collections.abc import Callable, Container
 from contextlib import suppress
 from types import AsyncGeneratorType, GeneratorType
@@ -15,7 +16,9 @@ from ..endings import GiveUp, Retry, summary_of
 from ..errors import BatonError, ChildFailed, invalid
 from ..values import MIB, Object, encode
 from .claim import Claim, Operation
+from .masking import masked
 
+ENQUEUED_HEADER = "baton-enqueued-at"  # The time that enqueue() of Django has returned. The cluster's own time differs from it.
 _NO_GENERATORS = "a handler cannot be a generator, because calling one does not run it: remove its `yield`"
 
 
@@ -39,10 +42,18 @@ def arguments_of(claim: Claim) -> Object:
 
 
 def failure_of(error: BaseException, prefix: str) -> Operation:
+    if isinstance(error, (KeyboardInterrupt, CancelledError)):
+        return {"op": "fail", "reason": "the handler was interrupted"}
     if isinstance(error, (GiveUp, ChildFailed)):  # Children stay failed until somebody redrives them.
-        return {"op": "fail", "reason": (prefix + str(error))[:4096], "dead": True}
+        return {"op": "fail", "reason": masked(prefix + str(error))[:4096], "dead": True}
     cause = (error.__cause__ or error) if isinstance(error, Retry) else error
-    return {"op": "fail", "reason": (prefix + summary_of(cause))[:4096], "delay": error.delay if isinstance(error, Retry) else None}
+    return {"op": "fail", "reason": masked(prefix + summary_of(cause))[:4096], "delay": error.delay if isinstance(error, Retry) else None}
+
+
+def is_last_failure(claim: Claim, ending: Operation, failures: int, expiries: int, max_attempts: int | None = None) -> bool:
+    """The counts are those before this failure. Below feature level 8, a claim does not have the limit of its queue."""
+    limit = min(claim.attempt_limit or math.inf, claim.max_attempts or max_attempts or math.inf)
+    return bool(ending.get("dead")) or failures + 1 >= limit or failures + expiries + 1 >= (claim.max_total_attempts or math.inf)
 
 
 class Handler(NamedTuple):

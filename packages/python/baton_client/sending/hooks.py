@@ -3,10 +3,11 @@
 import inspect
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from typing import Any, Generic, TypeAlias, cast
+from typing import Any, Generic, TypeAlias
 
 from ..errors import invalid
 from ..transport.waiting import T
+from ..values.reloading import Functions
 
 Hook: TypeAlias = Callable[[T], Iterator[None] | AbstractContextManager[Any]]
 
@@ -15,12 +16,14 @@ class Hooks(Generic[T]):
     """The first hook is the outermost. A hook sees an exception and may raise another, but cannot turn it into a success."""
 
     def __init__(self) -> None:
+        self._functions = Functions[Any]()
         self._hooks: list[Any] = []
 
     def add(self, hook: Hook[T]) -> Hook[T]:
         if inspect.iscoroutinefunction(hook) or inspect.isasyncgenfunction(hook):
             raise invalid("a hook must be a plain `def` with one `yield`; it then serves async code too")
-        self._hooks.append(contextmanager(cast(Any, hook)) if inspect.isgeneratorfunction(hook) else hook)
+        self._functions.add(hook)
+        self._hooks = [contextmanager(each) if inspect.isgeneratorfunction(each) else each for each in self._functions]
         return hook
 
     def around(self, subject: T, depth: int = 0) -> AbstractContextManager[None]:

@@ -1,16 +1,22 @@
 """One claim in the supervisor: what the cluster has yet to be told about it, and what the answers mean."""
 
+import copy
 import math
+from collections.abc import Callable
 from time import monotonic
 
 from ..errors import ClaimLost, Problem
 from ..running.claim import Operation, to_claim
+from ..running.handler import is_last_failure
 from ..values import MIB, Object, logger, utf8
-from .messages import Lost, Message, Save, Saved
-from .pool import Process
+from .messages import Failure, Lost, Message, Save, Saved
+from .process import Process
 
 CLAIM_LOST = Problem(code=ClaimLost.code, detail="this attempt no longer holds its task: it was cancelled, or its time has run out")
 _CHECK_INTERVAL = 0.5
+_GRACE_MARGIN = 2  # For the kill and the report.
+_OLD_GRACE = 0.6  # A cluster without `maxGrace` ends a claim one second after its time limit.
+_NOTICE_TIMEOUT = 60
 _CHUNK_MIN, _CHUNK_MAX = 4096, 128 * 1024
 
 
@@ -55,10 +61,16 @@ class Attempt:
         self.claim, self._member_names, self.came_at = to_claim(members), members.keys(), monotonic()
         self.id, self.token = self.claim.task_id, self.claim.token
         self.time_limit = math.inf if self.claim.time_limit is None else self.claim.time_limit
-        self.stop_at = self.evict_at = math.inf
-        self.handler = ""
+        self.grace = 0.0
+        # When the handler is interrupted, when `verdict` is reported in any case, and when the handler counts as hung.
+        self.stop_at = self.end_at = self.evict_at = math.inf
+        self.verdict: Operation | None = None  # How the attempt ends, once it is being stopped.
+        self.traceback = ""
+        self.failure: Failure | None = None
+        self.on_notice: Callable[[Attempt], None] = lambda notice: None
+        self.handler, self.is_async = "", False
         self.defaults: Object = {}
-        self._failures = self.claim.failures
+        self._failures, self._expiries = self.claim.failures, self.claim.expiries
         self.started = False
         self.process: Process | None = None
         self.log = Log()
@@ -68,7 +80,7 @@ class Attempt:
         self.ending: Operation | None = None
         self.held = True
         self.in_flight = False  # At most one request has its operations, which keeps them in order.
-        self._heartbeat_at = self._check_at = self.came_at + _CHECK_INTERVAL
+        self._heartbeat_at = self._check_at = self.came_at + min(_CHECK_INTERVAL, self.time_limit / 2)
 
     def adopt(self, defaults: Object) -> None:
         """Takes the handler's options where the task has none of its own. The cluster does not know them, and keeps its queue's limits."""
@@ -76,15 +88,32 @@ class Attempt:
         self.defaults = {name: value for name, value in defaults.items() if name not in own}
         self.time_limit = min(self.time_limit, self.defaults.get("executionTimeout") or math.inf)
 
-    def with_defaults(self, ending: Operation) -> Operation:
-        if ending["op"] != "fail" or ending.get("dead"):
-            return ending
-        ending = ending.copy()
+    def held_until(self) -> float:
+        """The latest time for an ending that the cluster still takes."""
+        extension = self.claim.max_grace - _GRACE_MARGIN if self.claim.max_grace else _OLD_GRACE
+        return self.came_at + (self.claim.time_limit or math.inf) + extension
+
+    def end(self, ending: Operation, is_logged: bool = False) -> None:
+        """Applies the handler's defaults to a failure, and has it told to the application unless the runner has done that."""
+        self.ending = ending = ending.copy()
+        if ending["op"] != "fail":
+            return
         if self._failures + 1 >= self.defaults.get("maxAttempts", math.inf):
             ending["dead"], ending["delay"] = True, None
-        elif ending.get("delay") is None and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
+        elif ending.get("delay") is None and not ending.get("dead") and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
             ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
-        return ending
+        if not is_logged:
+            is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
+            self.on_notice(self.notice(Failure(ending["reason"], self.traceback, is_last)))
+
+    def notice(self, failure: Failure) -> "Attempt":
+        """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
+        notice = copy.copy(self)
+        notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", _NOTICE_TIMEOUT
+        notice.came_at = notice.end_at = notice.evict_at = math.inf
+        notice.verdict = notice.ending = None
+        notice.held = notice.is_async = False
+        return notice
 
     def is_urgent(self) -> bool:
         return bool(self.ending or self.saves) or not self.log.fits_one_chunk()
@@ -94,6 +123,8 @@ class Attempt:
 
     def operations(self, now: float) -> list[Operation]:
         operations: list[Operation] = [{"op": "heartbeat"}] if now >= self._heartbeat_at else []
+        if operations and self.claim.max_grace:
+            operations[0]["grace"] = min(self.grace + _GRACE_MARGIN, self.claim.max_grace)
         if self.log.has_news():
             operations.append(self.log.chunk())
         if self.saves:
@@ -123,12 +154,12 @@ class Attempt:
             self._log_refusals = 0
         elif kind == "checkpoint":
             if operation.get("step") and not problem:
-                self._failures = 0
+                self._failures = self._expiries = 0
             self._tell(Saved(self.saves.pop(0).number, problem))
         elif kind == "complete" and problem and problem["code"] == "too_large":
-            self.ending = {"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True}
+            self.end({"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True})
         elif kind == "release" and problem and "checkpoint" in operation:
-            self.ending = {"op": "fail", "reason": f"the wait was refused: {problem['detail']}", "dead": problem["code"] == "too_large"}
+            self.end({"op": "fail", "reason": f"the wait was refused: {problem['detail']}", "dead": problem["code"] == "too_large"})
         elif operation is self.progress:
             self.progress = None
         elif operation is self.ending:
@@ -143,7 +174,7 @@ class Attempt:
 
     def _lose(self) -> None:
         self.held = False
-        self._tell(Lost(self.token, cancel=False))
+        self._tell(Lost(self.token, stop=False))
         for save in self.saves:
             self._tell(Saved(save.number, CLAIM_LOST))
 

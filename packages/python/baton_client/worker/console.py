@@ -4,9 +4,13 @@ import logging
 import sys
 
 
+class Console(logging.StreamHandler):  # type: ignore[type-arg]
+    """The package's own handler, as opposed to those of the application."""
+
+
 def log_to_stderr(level: int | None) -> None:
     """Does nothing if the application has given the root logger a handler."""
-    handler = logging.StreamHandler(sys.__stderr__)
+    handler = Console(sys.__stderr__)
     handler.addFilter(_is_unprinted)
     logging.basicConfig(level=level, format="%(asctime)s %(levelname)s %(name)s: %(message)s", handlers=[handler])
 

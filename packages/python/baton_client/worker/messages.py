@@ -28,11 +28,28 @@ class Begin(NamedTuple):
     shared_slots: int
 
 
+class Up(NamedTuple):
+    """The runner has called the start hooks. With a problem, it exits."""
+    problem: str
+
+
+class Failure(NamedTuple):
+    """How an attempt has failed whose runner could not log that itself."""
+    reason: str
+    traceback: str
+    is_last: bool
+
+
 class Assign(NamedTuple):
-    """A shared runner says Started, and looks at the clock after that. So a task without Started by `start_by` will never start."""
+    """A shared runner says Started, and looks at the clock after that. So a task without Started by `start_by` will never start.
+
+    With `failure`, the runner tells that to the application instead of calling the handler, and `token` is not that of the claim.
+    """
+    token: str
     handler: str
     claim: Claim
     start_by: float
+    failure: Failure | None
 
 
 class Started(NamedTuple):
@@ -40,9 +57,9 @@ class Started(NamedTuple):
 
 
 class Lost(NamedTuple):
-    """The attempt no longer holds its task. With `cancel`, its coroutine is cancelled."""
+    """The attempt no longer holds its task. With `stop`, it does so for the grace period, and its handler is interrupted."""
     token: str
-    cancel: bool
+    stop: bool
 
 
 class Blocked(NamedTuple):
@@ -51,7 +68,7 @@ class Blocked(NamedTuple):
 
 
 class Report(NamedTuple):
-    """Output, progress or the end of an attempt."""
+    """Output, progress or the end of an attempt. An attempt that was stopped ends with `cutOff`, and has its traceback as the reason."""
     token: str
     operation: Operation
 
@@ -68,7 +85,7 @@ class Saved(NamedTuple):
     problem: Problem | None
 
 
-Message = Ready | Begin | Assign | Started | Lost | Blocked | Report | Save | Saved
+Message = Ready | Begin | Up | Assign | Started | Lost | Blocked | Report | Save | Saved
 _KINDS: dict[str, type[Message]] = {kind.__name__: kind for kind in get_args(Message)}
 _ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=astuple)
 
@@ -81,7 +98,8 @@ def from_line(line: bytes) -> Message:
     kind, *fields = json.loads(line.decode())
     message = _KINDS[kind](*fields)
     if isinstance(message, Assign):
-        return Assign(message.handler, Claim(*message.claim), message.start_by)
+        token, handler, claim, start_by, failure = fields
+        return Assign(token, handler, Claim(*claim), start_by, failure and Failure(*failure))
     if isinstance(message, Ready):
         handlers, schedules, settings = fields
         return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings))

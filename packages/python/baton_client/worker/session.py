@@ -51,6 +51,9 @@ class Session:
         if not self._gathers():
             self._wake.set()
 
+    def reaches_cluster(self) -> bool:
+        return self._failures < len(self._cluster.managers)
+
     def rest(self, queue: str) -> None:
         """Leaves a queue out for a moment after a handler's send has found no memory, so that the slots go to tasks that can finish."""
         self._rests_until[queue] = monotonic() + _REST

@@ -2,9 +2,12 @@
 
 import asyncio
 import math
+import os
 import signal
 import time
+from argparse import Namespace
 from collections import deque
+from collections.abc import Callable
 from datetime import datetime
 from time import monotonic
 
@@ -16,15 +19,18 @@ from ..transport.cluster import ANSWER_TIMEOUT, Cluster
 from ..values import logger
 from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, Attempt, Log
+from .health import serve_health
 from .messages import Assign, Blocked, Lost, Message, Ready, Report, Save, Saved, Started
-from .pool import Process, RunnerPool
+from .pool import RunnerPool
+from .process import ChildProcess, Process
 from .session import Session
 
 CLAIMS_MAX = 1024
 _TICK = 0.05
-_GRACE = 3  # How long a handler in the shared process may go on after its time limit.
+_BLOCKED_INTERVAL = 3
 _PREFETCH_SPAN = 0.1  # As many tasks are claimed ahead as were finished in this time.
 _WAIT_MAX = 0.3  # For a slot. It is well within the second that the cluster adds to a time limit.
+_START_WAIT_MAX, _START_WAIT_SHARE = 10, 0.01  # For a process that is starting. The wait is a part of the time limit.
 _DAY = 86400
 
 
@@ -42,60 +48,81 @@ def unknown_type_ending(claim: Claim, now: float, log: Log) -> Operation:
     return {"op": "release", "delay": delay}
 
 
+def returned(claim: Claim) -> Operation:
+    """The ending of an attempt that the worker cuts off through no fault of the task."""
+    if claim.attempt < (claim.max_total_attempts or math.inf):
+        return {"op": "release", "started": True, "cutOff": True}
+    return {"op": "fail", "reason": "the worker has stopped the handler's process", "cutOff": True}  # A release would exceed that limit.
+
+
 class Supervisor:
-    def __init__(self, target: str, *, name: str, queues: list[str], concurrency: int, threads: bool, lease: float | None,
-                 drain: float, prefetch: int) -> None:
-        self._name, self._queues, self._concurrency, self._lease, self._drain = name, queues, concurrency, lease, drain
-        self._pool = RunnerPool(target, concurrency, threads, self._on_message, self._on_exit)
+    def __init__(self, flags: Namespace, make_process: Callable[[], Process]) -> None:
+        """The durations and sizes among the flags are numbers."""
+        self._flags, self._concurrency = flags, int(flags.concurrency)
+        self._pool = RunnerPool(flags, make_process, self._on_message, self._on_exit)
         self._running: dict[str, Attempt] = {}  # By token. A handler keeps its slot until it returns, even if its claim is lost.
         self._waiting: deque[Attempt] = deque()
-        self._finished_at: deque[float] = deque(maxlen=prefetch)
-        self._stopping = False
+        self._finished_at: deque[float] = deque(maxlen=flags.prefetch)
+        self._serving = self._stopping = False
         self._drain_until = math.inf
 
     async def run(self) -> None:
-        loop = asyncio.get_running_loop()
-        for number in (signal.SIGTERM, signal.SIGINT):
-            loop.add_signal_handler(number, self._stop)
+        health = await serve_health(self._flags.health, self._health_problem) if self._flags.health else None
+        if not self._flags.single_process:
+            asyncio.get_running_loop().add_signal_handler(signal.SIGCHLD, self._pool.reap)
         try:
-            while self._pool.capacity() < self._concurrency:
-                self._pool.reap()
-                self._pool.replenish()
+            while not self._pool.capacity():
+                self._tend_processes()
                 await asyncio.sleep(0.01)
                 if self._stopping:
                     return
                 if self._pool.failure:
                     raise invalid(self._pool.failure)
-            loop.add_signal_handler(signal.SIGCHLD, self._pool.reap)
-            self._pool.reap()
             assert self._pool.app
             await self._work(self._pool.app)
         except ExceptionGroup as failures:
             raise failures.exceptions[0] from None
         finally:
-            loop.remove_signal_handler(signal.SIGCHLD)
+            for notice in self._waiting:
+                self._log_instead(notice, "no process could tell that to the application")
             await self._pool.close()
+            if health:
+                health.close()
+
+    def _health_problem(self) -> str:
+        if self._stopping or not self._serving:
+            return "stopping" if self._stopping else "starting"
+        return "" if self._session.reaches_cluster() else "no manager answers"
+
+    def _tend_processes(self) -> None:
+        if self._flags.single_process:
+            self._pool.reap()
+        elif os.getpid() == 1:
+            self._pool.reap_orphans()
+        self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping)
 
     async def _work(self, app: Ready) -> None:
         self._handlers = app.handlers
-        queues = list(dict.fromkeys(self._queues or [handler.queue for handler in app.handlers.values()]))
+        queues = list(dict.fromkeys(self._flags.queue or [handler.queue for handler in app.handlers.values()]))
         if not self._pool.shares:
             raise invalid("the app has no handlers: its module must import the modules that define its tasks")
         cluster = Cluster(app.settings)
-        wish = {"queues": queues, "worker": self._name, "lease": self._lease}
+        wish = {"queues": queues, "worker": self._flags.name, "lease": self._flags.lease}
         self._session = Session(cluster, wish, self._free_slots, self._on_claim)
-        logger.info("worker %r serves the queues %r at %s, with concurrency %d", self._name, queues, cluster.current, self._concurrency)
+        self._serving = True
+        logger.info("worker %r serves the queues %r at %s, with concurrency %d",
+                    self._flags.name, queues, cluster.current, self._concurrency)
         # With a Cluster of its own, its retries do not move the session to another manager.
         creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), app.schedules))
         requests, failure = asyncio.create_task(self._session.run()), ""
-        while not requests.done() or (self._running and not requests.exception()):
-            if monotonic() > self._drain_until + EXIT_TIMEOUT:
-                logger.warning("the cluster does not answer: %d claims are left to their leases", len(self._session.held))
+        while not requests.done() or ((self._running or (self._waiting and not self._pool.failure)) and not requests.exception()):
+            if monotonic() > self._drain_until + self._flags.grace + EXIT_TIMEOUT:
+                if self._session.held:
+                    logger.warning("the cluster does not answer: %d claims are left to their leases", len(self._session.held))
                 break
-            if not self._stopping:
-                self._pool.replenish()
-                if failure := self._pool.failure:
-                    self._stop()
+            self._tend_processes()
+            if not self._stopping and (failure := self._pool.failure):
+                self.stop()
             self._enforce_deadlines()
             self._start_waiting()
             self._session.tick(self._stopping)
@@ -106,8 +133,8 @@ class Supervisor:
         if failure:
             raise invalid(failure)
 
-    def _stop(self) -> None:
-        drain = 0 if self._stopping else self._drain
+    def stop(self) -> None:
+        drain = 0 if self._stopping else self._flags.drain
         self._stopping, self._drain_until = True, min(self._drain_until, monotonic() + drain)
         logger.info("stopping: %d running tasks have %g s to finish", len(self._running), drain)
 
@@ -122,41 +149,41 @@ class Supervisor:
 
     def _enforce_deadlines(self) -> None:
         now = monotonic()
-        if now >= self._drain_until:
-            for process in {attempt.process for attempt in self._running.values()}:
-                self._evict(process)
         for attempt in list(self._running.values()):
+            assert attempt.process
             if now >= attempt.stop_at:
-                self._time_out(attempt)
+                self._interrupt(attempt, {"op": "fail", "reason": f"timeout after {attempt.time_limit:g} s", "cutOff": True})
+                attempt.process.catch_up()
+                if not attempt.started:  # It never will, because its `start_by` has passed.
+                    attempt.end_at, attempt.evict_at = now, math.inf
+            elif now >= self._drain_until and not attempt.verdict and not attempt.failure:
+                self._interrupt(attempt, returned(attempt.claim))
+            if attempt.verdict and now >= attempt.end_at and attempt.token in self._running:
+                attempt.end_at = math.inf
+                if not attempt.process.shared:
+                    self._pool.kill(attempt.process)
+                self._end(attempt, attempt.verdict)
         # A hung coroutine may block all others. A hung thread takes only its slot, so a few of them are borne.
-        hung = [each for each in self._running.values() if each.process is self._pool.shared and now > each.evict_at]
-        if 2 * len(hung) >= self._concurrency or any(self._handlers[each.handler].is_async for each in hung):
-            logger.warning("task %s does not stop: the shared process is replaced, and its other tasks are given back", hung[0].id)
-            self._evict(self._pool.shared)
+        hung = sorted((each for each in self._running.values() if now >= each.evict_at), key=lambda each: not each.is_async)
+        if hung and (hung[0].is_async or 2 * len(hung) >= self._concurrency or now >= self._drain_until + self._flags.grace):
+            logger.warning("task %s does not stop: the shared process is killed, and its other tasks are given back", hung[0].id)
+            assert hung[0].process
+            self._pool.kill(hung[0].process)
+            for attempt in self._take_attempts(hung[0].process):
+                self._end(attempt, attempt.verdict or returned(attempt.claim))
 
-    def _time_out(self, attempt: Attempt) -> None:
+    def _interrupt(self, attempt: Attempt, verdict: Operation) -> None:
         assert attempt.process
-        attempt.stop_at = math.inf
-        if attempt.process is self._pool.shared:
-            attempt.process.catch_up()
-            attempt.process.tell(Lost(attempt.token, cancel=attempt.started))
-            attempt.evict_at = monotonic() + _GRACE if attempt.started else math.inf
-        else:
-            self._pool.kill(attempt.process)
-        self._cut_off(attempt, f"timeout after {attempt.time_limit:g} s")
-
-    def _evict(self, process: Process | None) -> None:
-        assert process
-        self._pool.kill(process)
-        for attempt in self._take_attempts(process):
-            if attempt.claim.attempt < (attempt.claim.max_total_attempts or math.inf):
-                self._end(attempt, {"op": "release", "started": attempt.started, "cutOff": attempt.started})
-            else:  # A released task would run again, even beyond that limit.
-                self._cut_off(attempt, "the worker has stopped the handler's process")
+        attempt.process.tell(Lost(attempt.token, stop=True))
+        grace_until = monotonic() + attempt.grace
+        attempt.stop_at, attempt.evict_at = math.inf, grace_until if attempt.process.shared else math.inf
+        if not attempt.verdict:
+            attempt.verdict, attempt.end_at = verdict, min(grace_until, attempt.held_until())
 
     def _on_claim(self, attempt: Attempt) -> None:
+        attempt.grace, attempt.on_notice = self._flags.grace, self._waiting.appendleft
         if handler := choose_handler(attempt.claim, self._pool.shares):
-            attempt.handler = handler
+            attempt.handler, attempt.is_async = handler, self._handlers[handler].is_async
             if defaults := self._handlers[handler].defaults:
                 attempt.adopt(defaults)
                 if attempt.claim.expiries >= attempt.defaults.get("maxExpiries", math.inf):
@@ -167,36 +194,33 @@ class Supervisor:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
     def _start_waiting(self) -> None:
-        while self._waiting:
-            attempt, now = self._waiting[0], monotonic()
-            if self._stopping or now > attempt.came_at + _WAIT_MAX:
+        for attempt in list(self._waiting):
+            now, has_slot = monotonic(), len(self._running) < self._concurrency
+            patience = max(_WAIT_MAX, min(attempt.time_limit * _START_WAIT_SHARE, _START_WAIT_MAX) if has_slot else 0)
+            if not attempt.failure and (self._stopping or not attempt.held or now > attempt.came_at + patience):
+                self._waiting.remove(attempt)
+                self._pool.is_behind |= has_slot
                 self._end(attempt, UNSTARTED)
-            elif len(self._running) < self._concurrency and (process := self._pool.take(attempt.handler)):
-                attempt.process, attempt.stop_at = process, now + attempt.time_limit
-                attempt.started = process is not self._pool.shared
+            elif has_slot and (process := self._pool.take(attempt.handler)):
+                self._waiting.remove(attempt)
+                attempt.process, attempt.started = process, not process.shared
+                attempt.stop_at = min(now, attempt.came_at + _WAIT_MAX) + attempt.time_limit
                 self._running[attempt.token] = attempt
-                process.run(Assign(attempt.handler, attempt.claim, start_by=now + max(attempt.time_limit / 10, 0.1)))
-            else:
+                start_by = now + max(attempt.time_limit / 10, 0.1)
+                process.run(Assign(attempt.token, attempt.handler, attempt.claim, start_by, attempt.failure))
+            elif not has_slot and not attempt.failure:
                 return
-            self._waiting.popleft()
 
     def _on_message(self, process: Process, message: Message) -> None:
-        # Ready comes here if the runner has died just after it.
         attempt = self._running.get(message.token) if isinstance(message, (Started, Blocked, Report, Save)) else None
         is_open = attempt and attempt.held and not attempt.ending
         match message:
             case Report(operation=operation) if attempt and operation["op"] in ("complete", "fail", "release"):
-                del self._running[attempt.token]
-                self._pool.give_back(process)
-                self._start_waiting()
-                self._finished_at.append(monotonic())
-                if operation.pop("memoryFull", False):
-                    self._session.rest(attempt.claim.queue)
-                self._end(attempt, operation)
+                self._on_ending(attempt, process, operation)
             case Started() if attempt:
                 attempt.started = True
             case Blocked() if attempt:  # The attempt is not hung. Look again later.
-                attempt.stop_at, attempt.evict_at = monotonic() + _GRACE, math.inf
+                attempt.stop_at, attempt.evict_at = monotonic() + _BLOCKED_INTERVAL, math.inf
             case Report(operation=operation) if attempt and is_open:
                 if operation["op"] == "log":
                     attempt.log.append(operation["text"])
@@ -208,21 +232,40 @@ class Supervisor:
             case Save(number=number):
                 process.tell(Saved(number, CLAIM_LOST))
 
+    def _on_ending(self, attempt: Attempt, process: Process, ending: Operation) -> None:
+        if attempt.verdict and ending.get("cutOff"):
+            attempt.traceback, ending = ending["reason"], attempt.verdict
+            if isinstance(process, ChildProcess) and not process.shared:  # The claim is held until nothing of the attempt is left.
+                return self._pool.retire(process)
+        del self._running[attempt.token]
+        self._pool.give_back(process)
+        self._start_waiting()
+        self._finished_at.append(monotonic())
+        if ending.pop("memoryFull", False):
+            self._session.rest(attempt.claim.queue)
+        self._end(attempt, ending, is_logged=ending is not attempt.verdict)
+
     def _on_exit(self, process: Process, fate: str) -> None:
         for attempt in self._take_attempts(process):
-            self._cut_off(attempt, f"the handler's process {fate}")
+            self._end(attempt, attempt.verdict or {"op": "fail", "reason": f"the handler's process {fate}", "cutOff": True})
 
     def _take_attempts(self, process: Process) -> list[Attempt]:
         return [self._running.pop(token) for token, attempt in list(self._running.items()) if attempt.process is process]
 
-    def _cut_off(self, attempt: Attempt, reason: str) -> None:
-        started = attempt.started and attempt.process and not attempt.process.missed_its_task()
-        self._end(attempt, {"op": "fail", "reason": reason, "cutOff": True} if started else UNSTARTED)
-
-    def _end(self, attempt: Attempt, ending: Operation) -> None:
+    def _end(self, attempt: Attempt, ending: Operation, is_logged: bool = False) -> None:
         """The first ending of an attempt stands."""
-        if attempt.held and not attempt.ending:
-            attempt.ending = attempt.with_defaults(ending)
-            if ending["op"] == "fail":
-                logger.warning("an attempt of task %s has failed: %r", attempt.id, ending["reason"])
+        if ending.get("cutOff") and not (attempt.started and attempt.process and not attempt.process.work.unread):
+            ending = UNSTARTED
+        if attempt.failure and not attempt.ending:
+            attempt.ending = ending
+            if ending == UNSTARTED:
+                self._waiting.appendleft(attempt.notice(attempt.failure))
+            elif ending.get("cutOff"):
+                self._log_instead(attempt, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")
+        elif attempt.held and not attempt.ending:
+            attempt.end(ending, is_logged)
         self._session.report(attempt, more_soon=bool(self._waiting))
+
+    def _log_instead(self, notice: Attempt, why: str) -> None:
+        if notice.failure:
+            logger.error("task %s (id %s) has failed: %s; %s", notice.claim.task_type, notice.id, notice.failure.reason, why)

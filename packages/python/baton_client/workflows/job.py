@@ -10,24 +10,28 @@ import json
 import re
 import threading
 import traceback
-from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
+from contextlib import contextmanager
 from contextvars import ContextVar
 from datetime import datetime
-from typing import Any, cast, overload
+from typing import Any, Protocol, cast, overload
 
 from ..endings import Postpone, decisive
-from ..errors import BatonError, invalid
-from ..running.claim import Operation
-from ..running.context import Context, running_context
-from ..running.handler import Handler, failure_of
+from ..errors import BatonError, ClaimLost, invalid
+from ..running.claim import Claim, Operation
+from ..running.context import Context, Reporter, running_context
+from ..running.handler import ENQUEUED_HEADER, Handler, failure_of, is_last_failure
+from ..running.masking import masked
 from ..sending.call import Call, R
 from ..sending.handler_sends import HandlerSends, handler_sends, postpones_for_memory
 from ..sending.hooks import Hooks
 from ..sending.parameters import POSITIONAL_HEADER
 from ..sending.run import Run
+from ..sending.sender import Sender
 from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
-from ..values import MIB, Duration, Object, check_name, digest_of, encode, utf8
+from ..values import MIB, Duration, Object, check_name, digest_of, encode, logger, utf8
 from ..values.annotations import hint_of_function
+from ..values.reloading import Functions
 from ..values.typed import Reader, reader
 from .workflow import EXCLUSIVE, Workflow, step_suffix
 
@@ -53,7 +57,10 @@ class Job:
         self.attempt, self.failures, self.headers = claim.attempt, claim.failures, dict(claim.headers)
         self._execution, self._claim, self._checkpoint = execution, claim, claim.checkpoint
         self._handler = handler
+        self.result: Any = None
+        """What the handler has returned, which a hook sees after its `yield`."""
         self.headers.pop(POSITIONAL_HEADER, None)
+        self.headers.pop(ENQUEUED_HEADER, None)
 
     @property
     def uid(self) -> str:
@@ -189,48 +196,103 @@ class Job:
         return (await self._execution.sender.send(waiter, [call.as_child(self, with_completion)]))[0]
 
 
+class Application(Protocol):
+    sender: Sender
+    task_logs: bool
+    run_hooks: Hooks[Job]
+    last_failure_hooks: Functions[Callable[[Job, BaseException], object]]
+
+
 class Execution(Context):
-    """Runs a handler once. It gets a workflow only if the task uses steps."""
+    """Runs a handler once, and tells the application if that fails. It gets a workflow only if the task uses steps."""
     workflow: Workflow | None = None
+    passed_on: tuple[type[BaseException], ...] = (KeyboardInterrupt, asyncio.CancelledError)  # These end the test that runs the task.
+
+    def __init__(self, claim: Claim, reporter: Reporter, app: Application) -> None:
+        super().__init__(claim, reporter, app.sender, app.task_logs)
+        self._app = app
 
     def as_workflow(self) -> Workflow:
         with _making_workflow:
             self.workflow = self.workflow or Workflow(self)
             return self.workflow
 
-    async def run(self, handler: Handler, hooks: Hooks[Job]) -> Operation:
+    async def run(self, handler: Handler) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         job = Job(self, handler)
         outer_job, outer_context = running_job.set(job), running_context.set(self)
         outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
         waiter = ASYNC if handler.is_async else BLOCKING
         try:
-            with hooks.around(job):
+            with self._app.run_hooks.around(job):
                 try:
                     if self.claim.has_steps():
                         await self.as_workflow().resume(waiter)
-                    value = handler.invoke(self.claim)
-                    if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
-                        value = await value if handler.is_async else asyncio.run(value)
+                    with self.interruptible(handler):
+                        value = handler.invoke(self.claim)
+                        if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
+                            value = await value if handler.is_async else asyncio.run(value)
                 except BaseException as failure:
                     suspension = await self.workflow.finish(waiter, failure) if self.workflow else None
-                    if suspension:
+                    if suspension and not self.stopped:
                         return suspension
                     raise
                 suspension = await self.workflow.finish(waiter, None) if self.workflow else None
+                self.check_stop()
+                job.result = None if suspension else value
                 return suspension or handler.completion(value)
         except BaseException as raised:
             error = decisive(raised)
-            if isinstance(error, Postpone):
+            if isinstance(error, Postpone) and not self.stopped:
                 return {"op": "release", "delay": error.delay}
-            if postpones_for_memory(error):
+            if postpones_for_memory(error) and not self.stopped:
                 self.log(f"[baton: postponed by {_MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
                 return {"op": "release", "delay": _MEMORY_FULL_DELAY, "memoryFull": True}
-            self.log("".join(traceback.format_exception(raised)))
-            if isinstance(error, (KeyboardInterrupt, asyncio.CancelledError)) and error is raised:
+            self.log(masked(text := "".join(traceback.format_exception(raised))))
+            if self.stopped:
+                return {"op": "fail", "reason": text, "cutOff": True}
+            if isinstance(raised, self.passed_on):
                 raise
-            return failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
+            return await self._fail(handler, job, raised)
         finally:
             running_job.reset(outer_job)
             running_context.reset(outer_context)
             handler_sends.reset(outer_sends)
+
+    async def _fail(self, handler: Handler, job: Job, raised: BaseException) -> Operation:
+        error = decisive(raised)
+        ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
+        if not self.is_failure_logged and not (self.lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
+            self.log_failure(ending["reason"], raised)
+        is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
+        if is_last and self._app.last_failure_hooks and not self.lost:
+            if handler.is_async:  # A plain hook may block, or use Django's ORM.
+                await asyncio.to_thread(self.call_last_failure_hooks, job, raised)
+            else:
+                self.call_last_failure_hooks(job, raised)
+        return ending
+
+    def log_failure(self, reason: str, error: BaseException) -> None:
+        claim, outer = self.claim, running_context.set(None)  # The task's log already has the traceback.
+        try:
+            logger.error("task %s (id %s) has failed in attempt %d: %s", claim.task_type or claim.task_name, claim.task_id, claim.attempt,
+                         reason, exc_info=error)
+        finally:
+            running_context.reset(outer)
+
+    def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
+        for hook in self._app.last_failure_hooks:
+            try:
+                self.call_hook(functools.partial(hook, job, error))
+            except Exception:
+                logger.exception("a hook for the last failure of task %s (id %s) has failed", job.name, job.id)
+
+    # A worker replaces these two.
+
+    def call_hook(self, hook: Callable[[], object]) -> None:
+        if inspect.iscoroutine(outcome := hook()):
+            asyncio.run(outcome)
+
+    @contextmanager
+    def interruptible(self, handler: Handler) -> Iterator[None]:
+        yield

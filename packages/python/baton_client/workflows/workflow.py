@@ -131,6 +131,7 @@ class Workflow:
         return f"step {min(names)!r}: " if names and not isinstance(failure, ChildFailed) else ""
 
     def check_active(self) -> None:
+        self._context.check_stop()
         if self._context.lost:
             self._stop(ClaimLost("this attempt no longer holds its task"))
         if self._verdict or self._finished:
@@ -188,6 +189,7 @@ class Workflow:
                 if waiter is not ASYNC:
                     self._stop(GiveUp(f"the step {name!r} has an async function, so it needs `await job.step_async()`"))
                 value = await value
+            self._context.check_stop()  # A function that has caught the stop may have done only half of its work.
             saved = await self._end(waiter, dict(step, value=value))
             if sends := handler_sends.get():
                 sends.forget(name)

@@ -1,5 +1,6 @@
 """Tasks in the place where the worker looks first."""
 import os
+import sys
 import threading
 
 from baton_client import Postpone, current_job
@@ -60,3 +61,8 @@ def session():
 @task(takes_context=True)
 async def create_customer(context, name):
     return (await Customer.objects.acreate(name=name)).pk, context.task_result.id == current_job().id
+
+
+@task
+def surroundings():
+    return {"prepared": hasattr(sys, "is_prepared"), "PYTHONPATH": os.environ.get("PYTHONPATH"), "headers": current_job().headers}

@@ -1,5 +1,6 @@
 """`manage.py baton_worker`: the package's worker, with the project's tasks as its handlers."""
 
+import json
 import os
 import sys
 from argparse import ArgumentParser, Namespace
@@ -12,14 +13,24 @@ from django.db import connections
 from django.tasks import task_backends
 
 from ....errors import BatonError
+from ....runner import load
 from ....transport.waiting import BLOCKING, block
 from ....worker.command import add_flags, check_flags, run_worker
+from ....worker.reloading import watch
 from ...backend import Backend
 from ...discovery import discover_tasks
+
+_RUNNER = "baton_client.django.worker"
 
 
 class Command(BaseCommand):  # type: ignore[misc]
     help = "Runs the tasks that were enqueued in Baton."
+    _command: list[str] = []
+
+    def run_from_argv(self, argv: list[str]) -> None:
+        if _RUNNER not in sys.modules:  # Otherwise a child process is running manage.py only to be prepared by it.
+            self._command = [os.path.abspath(sys.argv[0]), *argv[1:]] if os.path.isfile(sys.argv[0]) else []
+            super().run_from_argv(argv)
 
     def add_arguments(self, parser: ArgumentParser) -> None:
         self._parser = parser
@@ -27,8 +38,10 @@ class Command(BaseCommand):  # type: ignore[misc]
         add_flags(parser, default_queues="the back end's QUEUES")
 
     def handle(self, **options: Any) -> None:
-        flags = Namespace(**options)
+        flags = Namespace(app=f"{_RUNNER}:app", **options)
         check_flags(self._parser, flags)
+        if flags.reload and watch():
+            return
         if flags.backend not in task_backends or not isinstance(backend := task_backends[flags.backend], Backend):
             raise CommandError(f"TASKS[{flags.backend!r}] must have the BACKEND 'baton_client.django.Backend'")
         if not (tasks := discover_tasks(backend.checked_options.imports)):
@@ -41,11 +54,12 @@ class Command(BaseCommand):  # type: ignore[misc]
                 if not _keeps_all(backend, queue):
                     self.stderr.write(f"warning: results in the queue {queue} cannot be read. Run `baton queue set {queue} --keep all`")
         connections.close_all()
-        # The child processes do not run manage.py, which may have changed the path.
-        os.environ["PYTHONPATH"] = os.pathsep.join(map(str, sys.path))
-        os.environ.update(BATON_DJANGO_BACKEND=flags.backend, BATON_DJANGO_WORKER=flags.name)
+        # A child process needs this path to find the package. It then restores the variable for the programs that tasks start.
+        given = {"backend": flags.backend, "worker": flags.name, "command": [] if flags.single_process else self._command,
+                 "environment": {name: value for name, value in os.environ.items() if name == "PYTHONPATH"}}
+        os.environ.update(BATON_DJANGO=json.dumps(given), PYTHONPATH=os.pathsep.join(map(str, sys.path)))
         try:
-            run_worker("baton_client.django.worker:app", flags)
+            run_worker(flags, load)
         except BatonError as error:
             raise CommandError(f"{error.code}: {error}") from None
 

@@ -1,0 +1,259 @@
+"""What the application learns about failures through its logging and hooks, and what the cluster stores of them."""
+
+import importlib
+import json
+import sys
+
+import pytest
+
+from baton_client import App, GiveUp, Postpone, current_job
+from programs import TRACKER
+from support import PATIENCE, raises
+
+slow = pytest.mark.slow
+LAST_FAILURE = '''
+    @app.on_last_failure
+    def broken(job, error):
+        raise OSError("a broken hook")
+
+    @app.on_last_failure
+    async def bury(job, error):
+        note("last", job.name, job.arguments, job.attempt, type(error).__name__, str(error))
+'''
+
+
+def fails(run, reason):
+    with raises("task_failed", reason):
+        run.wait(PATIENCE)
+    return run.info()
+
+
+def stop(worker):
+    worker.terminate()
+    assert worker.wait(PATIENCE) == 0
+
+
+@slow
+@pytest.mark.parametrize("flag", ["--max-tasks-per-child=1", "--threads", "--single-process"])
+def test_each_failed_attempt_is_one_error_with_name_and_traceback_and_waiting_is_none(program, flag):
+    disable_existing_loggers = "import logging.config\nlogging.config.dictConfig({'version': 1})"
+    program.write(disable_existing_loggers, TRACKER, '''
+        @task
+        def divide():
+            1 / 0
+
+        @task
+        async def divide_async():
+            1 / 0
+
+        @task
+        def dawdle():
+            if not Path("postponed").exists():
+                Path("postponed").touch()
+                raise Postpone(0)
+            current_job().sleep("nap", 0)
+    ''')
+    worker = program.work(flag)
+    for name in ("divide", "divide_async"):
+        assert fails(program.send(name, attempts=2), "ZeroDivisionError")["logs"].count("Traceback (most recent call last):") == 2
+    program.send("dawdle").wait(PATIENCE)
+    stop(worker)
+    errors = program.notes("error")
+    assert sorted(message.split()[1] for message, _ in errors) == ["divide"] * 2 + ["divide_async"] * 2
+    assert all("1 / 0" in traceback for _, traceback in errors)
+
+
+@slow
+def test_without_a_logging_setup_a_failure_is_printed_once(program, output):
+    program.write("task(name='divide')(lambda: 1 / 0)\ntask(name='crash')(lambda: os._exit(3))")
+    worker = program.work()
+    fails(program.send("divide"), "Zero")
+    fails(program.send("crash"), "code 3")
+    stop(worker)
+    assert (output().count("has failed"), output().count("ERROR baton_client: task"), output().count("Traceback")) == (2, 2, 1)
+
+
+@slow
+def test_after_a_crash_or_a_time_limit_the_next_process_logs_the_cause_and_calls_the_hook(program):
+    program.write(TRACKER, LAST_FAILURE, '''
+        @task
+        def crash(order):
+            os.kill(os.getpid(), signal.SIGKILL)
+
+        @task
+        def overrun():
+            time.sleep(999)
+    ''')
+    worker = program.work("--max-tasks-per-child=1")
+    fails(program.send("crash", {"order": 7}, attempts=2), "signal 9")
+    fails(program.send("overrun", timeout=0.5), "timeout")
+    stop(worker)
+    crashed = "the handler's process was killed by signal 9 (Killed)"
+    assert program.notes("last") == [["crash", {"order": 7}, 2, "TaskFailed", crashed],
+                                     ["overrun", {}, 1, "TaskFailed", "timeout after 0.5 s"]]
+    errors = sorted(each for each in program.notes("error") if each[0].startswith("task"))
+    assert [(message.split()[1], message.partition(": ")[2]) for message, _ in errors] == [
+        ("crash", crashed), ("crash", crashed), ("overrun", "timeout after 0.5 s")]
+    assert "time.sleep(999)" in errors[2][1]
+
+
+@slow
+@pytest.mark.parametrize("flags", [[], ["--threads"]])
+def test_the_hook_for_the_last_failure_knows_the_limit_of_the_queue_and_that_a_step_resets_the_count(program, output, flags):
+    program.write(LAST_FAILURE, '''
+        @task
+        async def always():
+            raise ValueError("no")
+
+        @task
+        def stepwise():
+            job = current_job()
+            if job.attempt == 2:
+                job.step("progress", int)
+            raise ValueError("no")
+    ''')
+    program.work(*flags)
+    fails(program.send("always", attempts=None), "no")
+    fails(program.send("stepwise", attempts=2), "no")
+    assert program.notes("last") == [["always", {}, 5, "ValueError", "no"], ["stepwise", {}, 3, "ValueError", "no"]]
+    assert output().count("OSError: a broken hook") == 2
+
+
+@slow
+def test_a_hook_that_crashes_its_process_is_not_called_for_ever(program, output):
+    program.write("task(name='crash')(lambda: os._exit(3))\napp.on_last_failure(lambda job, error: (note('last'), os._exit(4)))")
+    worker = program.work()
+    fails(program.send("crash"), "code 3")
+    program.send("pid").wait(PATIENCE)
+    stop(worker)
+    assert len(program.notes("last")) == 1 and "exited with code 4" in output()
+
+
+@slow
+@pytest.mark.parametrize("line", ["'app: ' + super().format(record)", "json.dumps({'message': super().format(record)})"])
+def test_what_the_cluster_stores_obeys_the_levels_filters_and_formatter_of_the_application(program, line):
+    program.write(f'''
+        class Masking(logging.Formatter):
+            def format(self, record):
+                return ({line}).replace("hunter" + "2", "***")
+
+        handler = logging.FileHandler("app.log")
+        handler.setLevel(logging.INFO)
+        handler.setFormatter(Masking())
+        handler.addFilter(lambda record: "noise" not in record.getMessage())
+        logging.basicConfig(level=logging.DEBUG, handlers=[handler])
+
+        def refuse():
+            raise ValueError('the token "hunter2"\\nis wrong')
+
+        @task
+        def log_in():
+            logging.debug("a detail")
+            logging.info("noise")
+            logging.getLogger("shop").info("using %s", "hunter2")
+            try:
+                current_job().step("first", refuse)
+            except ValueError:
+                current_job().step("second", int)
+            refuse()
+    ''')
+    program.work()
+    info = fails(run := program.send("log_in"), "wrong")
+    assert info["reason"] == 'ValueError: the token "***"\nis wrong'
+    assert info["logs"][0] in ("app: using ***", '{"message": "using ***"}') and info["logs"][1] == "Traceback (most recent call last):"
+    stored = json.dumps([info, run._backend.read(f"/tasks/{run.id}/checkpoint")])
+    assert "second" in stored and "hunter2" not in stored
+
+
+@slow
+def test_without_task_logs_the_cluster_stores_only_the_reason(program, output):
+    (program.folder / "no-logs").touch()
+    program.write("task(name='chat')(lambda: (print('printed'), logging.warning('logged'), 1 / 0))")
+    program.work()
+    assert fails(program.send("chat"), "Zero")["logs"] == ["ZeroDivisionError: division by zero"]  # The cluster shows the reason there.
+    assert all(word in output() for word in ("printed", "logged", "Traceback"))
+
+
+@slow
+@pytest.mark.parametrize("flag", ["--concurrency=1", "--threads", "--single-process"])
+def test_each_process_calls_its_hooks_and_only_their_context_variables_reach_every_task(program, flag):
+    program.write('''
+        imported, hooked, awaited, leaked = (contextvars.ContextVar(name, default=None) for name in "abcd")
+        imported.set(1)
+
+        @app.on_worker_start
+        def first():
+            hooked.set(2)
+            note("start", os.getpid())
+
+        @app.on_worker_start
+        async def second():
+            global loop
+            loop = asyncio.get_running_loop()
+            awaited.set(3)
+
+        app.on_worker_stop(lambda: 1 / 0)
+
+        @app.on_worker_stop
+        async def last():
+            assert loop is asyncio.get_running_loop()
+            note("stop", os.getpid())
+
+        def look():
+            seen = [each.get() for each in (imported, hooked, awaited, leaked)]
+            leaked.set(4)
+            return seen, os.getpid()
+
+        task(look)
+
+        @task
+        async def look_async():
+            assert loop is asyncio.get_running_loop()
+            return look()
+    ''')
+    worker = program.work(flag)
+    results = [program.send(name).result(PATIENCE) for name in ("look", "look_async") * 3]
+    assert [seen for seen, _ in results] == [[1, 2, 3, None]] * 6 and not program.notes("stop")
+    stop(worker)
+    assert sorted(program.notes("start")) == sorted(program.notes("stop")) == [[pid] for pid in sorted({pid for _, pid in results})]
+
+
+@slow
+@pytest.mark.parametrize("flags", [[], ["--single-process"]])
+def test_a_start_hook_that_fails_stops_the_worker_with_its_cause(program, output, flags):
+    program.write("@app.on_worker_start\ndef connect():\n    raise OSError('no database')")
+    assert program.work(*flags).wait(PATIENCE) == 1
+    assert output().endswith("the start hook connect has failed: OSError: no database\n")
+
+
+def test_under_testing_hooks_see_arguments_result_and_the_last_failure(app, recorder, caplog):
+    seen = []
+
+    @app.around_run
+    def watch(job):
+        yield
+        seen.append((job.arguments, job.result))
+
+    @app.task
+    def double(number):
+        if number <= 0:
+            raise GiveUp("negative") if number else Postpone(1)
+        return 2 * current_job().arguments["number"]
+
+    app.on_last_failure(lambda job, error: seen.append((job.arguments, str(error))))
+    double.send_many([{"number": 4}, {"number": 0}, {"number": -1}])
+    recorder.drain()
+    assert seen == [({"number": 4}, 8), ({"number": -1}, "negative")]
+    assert [(record.levelname, record.exc_info[0]) for record in caplog.records] == [("ERROR", GiveUp)]
+
+
+def test_a_reloaded_module_does_not_add_its_hooks_twice(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "shared_app", app := App(), raising=False)
+    monkeypatch.syspath_prepend(tmp_path)
+    (tmp_path / "hooked.py").write_text("from sys import shared_app\nsends = []\n"
+                                        "@shared_app.around_send\ndef count(calls):\n    yield sends.append(calls)")
+    module = importlib.reload(importlib.import_module("hooked"))
+    del sys.modules["hooked"]
+    with app.testing():
+        app.task(name="nothing")(lambda: None).send()
+    assert len(module.sends) == 1
