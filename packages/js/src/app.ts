@@ -51,7 +51,7 @@ export class App {
   constructor(options: AppOptions = {}) {
     const { logger, taskLogs, ...connectOptions } = options;
     const log = new Log({ logger, taskLogs });
-    this.#broker = this.#rest = new RestBroker(settingsOf(connectOptions));
+    this.#broker = this.#rest = new RestBroker(settingsOf(connectOptions), log.warn);
     this.#handlers = new Handlers(
       {
         send: (calls) => this.#send(calls, false),

@@ -4,9 +4,11 @@ import asyncio
 import itertools
 import json
 import math
+import os
 from collections.abc import Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing
+from contextvars import copy_context
 from typing import Any
 
 from .errors import BatonError, TimeoutError, invalid
@@ -15,6 +17,7 @@ from .running.claim import Claim, Operation, to_claim
 from .running.handler import Handler
 from .sending.backend import ENDED, Backend
 from .sending.call import Call
+from .strict import Rules
 from .topic import Event, to_event
 from .transport.waiting import Waiter, block
 from .values import Object
@@ -32,8 +35,10 @@ class Recorder(Backend):
         super().__init__(app.sender.backend.cluster)
         self.sent: list[Call[Any]] = []
         self.published: list[Event] = []
-        self._app, self._strict = app, strict
+        self._app = app
         self._tasks: dict[str, Object] = {}
+        self._output: dict[str, list[Object]] = {}
+        self._rules = Rules(self._tasks, self._is_due) if strict else None
         self._numbers = map(str, itertools.count(1))
 
     def drain(self) -> None:
@@ -43,12 +48,13 @@ class Recorder(Backend):
         """
         with closing(asyncio.Runner(loop_factory=asyncio.new_event_loop)) as loop:
             for handler, claim in self._attempts():
-                self._end(claim, loop.run(self._run(handler, claim)) if handler.is_async else block(self._run(handler, claim)))
+                running, context = self._run(handler, claim), copy_context()  # No variable of one task reaches the next.
+                self._end(claim, loop.run(running, context=context) if handler.is_async else context.run(lambda: block(running)))
 
     async def drain_async(self) -> None:
         for handler, claim in self._attempts():
             running = self._run(handler, claim)
-            self._end(claim, await (running if handler.is_async else asyncio.to_thread(lambda: block(running))))
+            self._end(claim, await (asyncio.create_task(running) if handler.is_async else asyncio.to_thread(lambda: block(running))))
 
     async def _run(self, handler: Handler, claim: Claim) -> Object:
         return dict(await Execution(claim, self, self._app).run(handler))
@@ -58,15 +64,20 @@ class Recorder(Backend):
             if task["status"] == "SCHEDULED" and "delay" in task["waitsFor"]:
                 task["status"] = "PENDING"
         for _ in range(_ROUNDS_MAX):
-            tasks = [task for task in self._tasks.values() if self._is_due(task) and task["taskType"] in self._app.handlers]
-            if not tasks:
-                return
-            for task in tasks:
+            is_idle = True
+            for task in self._rules.round(self._may_run) if self._rules else list(filter(self._may_run, self._tasks.values())):
                 if self._is_due(task):  # An earlier handler may have cancelled it.
-                    task.update(status="RUNNING", token=next(self._numbers))
+                    is_idle = False
+                    task.update(status="RUNNING", token=next(self._numbers), attempts=task["attempt"])
                     task.pop("waitsFor", None)
-                    yield self._app.handlers[task["taskType"]], to_claim(task)
+                    limit = task.get("maxAttempts") or task.get("maxTotalAttempts") or _DEFAULT_FAILURES_MAX
+                    yield self._app.handlers[task["taskType"]], to_claim(dict(task, attemptLimit=limit))
+            if is_idle:
+                return
         raise invalid(f"the tasks still send new tasks or sleep after {_ROUNDS_MAX} rounds of drain()")
+
+    def _may_run(self, task: Object) -> bool:
+        return self._is_due(task) and task["taskType"] in self._app.handlers
 
     def _is_due(self, task: Object) -> bool:
         if task["status"] != "SCHEDULED":
@@ -77,8 +88,13 @@ class Recorder(Backend):
 
     def _end(self, claim: Claim, ending: Object) -> None:
         task, operation = self._tasks[claim.task_id], ending.pop("op")
+        if self._rules and task["status"] == "CANCELLED":
+            return
+        if self._rules:
+            backoff = min(task.get("backoffMin", 1) * 2 ** task["failures"], task.get("backoffMax", 300)) if operation == "fail" else 0
+            self._rules.delay(task, backoff if ending.get("delay") is None or "signal" in ending else ending["delay"])
         if operation == "complete":
-            task.update(ending, status="SUCCESS")
+            task.update(ending, status="RETURNED" if self._rules else "SUCCESS")  # The rules wait for its children.
             return
         if "checkpoint" in ending:
             task["checkpoint"] = ending.pop("checkpoint")
@@ -87,7 +103,7 @@ class Recorder(Backend):
             return
         for child in self._tasks.values():
             if child.get("withCompletion") and child.get("parentToken") == claim.token:
-                child["status"] = "CANCELLED"
+                child.update(status="CANCELLED", discarded=True)
         if operation == "release":
             task.update(waitsFor=ending, status="SCHEDULED")
             return
@@ -117,17 +133,24 @@ class Recorder(Backend):
     def _replace_by(self, task: Object) -> None:
         for old in self._tasks.values():
             if (old["queue"], old.get("latest"), old["status"]) == (task["queue"], task["latest"], "PENDING") and "token" not in old:
-                old.update(status="CANCELLED", replacedBy=task["taskId"])
+                if not (self._rules and self._rules.closes_circle(task, old)):
+                    old.update(status="CANCELLED", replacedBy=task["taskId"])
 
     # What the app asks of its backend.
 
     async def send(self, waiter: Waiter, calls: Sequence[Call[Any]]) -> list[Object | BatonError]:
         outcomes: list[Object | BatonError] = []
         for call, task in [(call, dict(json.loads(call.encode()), queue=call.queue)) for call in calls]:
-            if refusal := self._refusal_of(task):
+            task["headers"] = task["headers"] or {}
+            if error := self._rules and self._rules.refusal_of(task):
+                outcomes.append(error)
+            elif refusal := self._refusal_of(task):
                 outcomes.append(invalid(refusal))
             elif not (known := "requestId" in task and await self.find(waiter, call.queue, task["requestId"])):
-                task.update(taskId=next(self._numbers), status="PENDING", headers=task["headers"] or {}, attempt=1, failures=0, logs=[])
+                task.update(taskId=next(self._numbers), status="PENDING", attempt=1, failures=0, logs=[])
+                task.setdefault("uid", os.urandom(16).hex())
+                if self._rules:
+                    self._rules.delay(task)
                 if "latest" in task:
                     self._replace_by(task)
                 self._tasks[task["taskId"]] = task
@@ -145,20 +168,28 @@ class Recorder(Backend):
                 raise outcome
 
     async def info(self, waiter: Waiter, task_id: str, wait_until: float | None = None) -> Object:
-        task = self._task(task_id)
+        task = await self.outcome(waiter, task_id)
         if wait_until is not None and task["status"] in ("PENDING", "SCHEDULED", "RUNNING"):
             raise TimeoutError(f"task {task_id} is {task['status']}: under app.testing(), only drain() runs tasks")
         return dict(task)
 
     async def outcome(self, waiter: Waiter, task_id: str) -> Object:
-        return self._task(task_id)
+        return self._rules.show(self._task(task_id)) if self._rules else self._task(task_id)
+
+    async def news(self, waiter: Waiter, task_id: str, cursor: str, deadline: float) -> tuple[Object, Object]:
+        """The last progress stays in sight, as for a follower that was there in time."""
+        task = self._task(task_id) | await self.outcome(waiter, task_id)
+        pieces = self._output.get(task_id, [])[int(cursor or 0):]
+        if cursor and not pieces and all(other["status"] != "RUNNING" for other in list(self._tasks.values())):
+            await self.info(waiter, task_id, deadline)  # It raises if only drain() could end the wait.
+        return task, {"pieces": pieces, "cursor": str(int(cursor or 0) + len(pieces)), "more": False}
 
     async def max_tasks(self, waiter: Waiter, queue: str) -> int:
         return 0
 
     async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
         task = self._task(task_id)
-        if task["status"] in ("SUCCESS", "CANCELLED"):
+        if (await self.outcome(waiter, task_id))["status"] in ("SUCCESS", "CANCELLED"):
             raise BatonError(f"task {task_id} has ended, so it takes no signal", code="conflict")
         signals = {name: value} | task.get("signals", {})
         if len(signals) > _SIGNALS_MAX:
@@ -166,12 +197,13 @@ class Recorder(Backend):
         task["signals"] = signals
 
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
-        if self._task(task_id)["status"] in ("SUCCESS", "FAILED"):
+        if (await self.outcome(waiter, task_id))["status"] in ("SUCCESS", "FAILED"):
             raise BatonError(f"task {task_id} has already ended", code="conflict")
         self._tasks[task_id]["status"] = "CANCELLED"
 
     async def find(self, waiter: Waiter, queue: str, key: str, deadline: float = math.inf) -> str | None:
-        return next((task["taskId"] for task in list(self._tasks.values()) if (task["queue"], task.get("requestId")) == (queue, key)), None)
+        tasks = [task for task in list(self._tasks.values()) if not (self._rules and task.get("discarded"))]
+        return next((task["taskId"] for task in tasks if (task["queue"], task.get("requestId")) == (queue, key)), None)
 
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:
         offset = 1 + sum(earlier.topic == topic for earlier in self.published)
@@ -185,6 +217,7 @@ class Recorder(Backend):
 
     def log(self, claim: Claim, text: str) -> None:
         self._tasks[claim.task_id]["logs"] += text.splitlines()
+        self._output.setdefault(claim.task_id, []).append({"text": text, "attempt": claim.attempt})
 
     def progress(self, claim: Claim, operation: Operation) -> None:
         self._tasks[claim.task_id]["progress"] = {"percent": operation["percent"], "text": operation["text"]}

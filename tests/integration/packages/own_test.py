@@ -12,7 +12,7 @@ from tests.harness.watched import check_log
 from tests.integration.packages.user_project import copy_sources, run_in
 
 pytestmark = pytest.mark.timeout(900)
-TYPED_VALUES = "tests/support/typed_values.json"  # The packages' tests read this table.
+TABLES = ("tests/support/typed_values.json", "tests/support/strict_cases.json")  # The packages' tests read these.
 
 
 @pytest.fixture
@@ -22,8 +22,9 @@ def packages(monkeypatch):
     monkeypatch.delenv("PYTHONPATH")
     monkeypatch.delenv("PYTEST_ADDOPTS", raising=False)
     with tempfile.TemporaryDirectory(prefix="baton-test-") as folder:
-        Path(folder, TYPED_VALUES).parent.mkdir(parents=True)
-        shutil.copy(ROOT / TYPED_VALUES, Path(folder, TYPED_VALUES))
+        Path(folder, "tests/support").mkdir(parents=True)
+        for table in TABLES:
+            shutil.copy(ROOT / table, Path(folder, table))
         yield copy_sources(ROOT / "packages", Path(folder, "packages"))
 
 

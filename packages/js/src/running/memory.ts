@@ -1,9 +1,12 @@
 // The broker behind `app.testing()`. It keeps tasks in memory, and runs them through the same code as a worker.
 
+import { randomUUID } from "node:crypto";
 import type { Broker } from "../sending/broker.js";
+import type { LogPiece, News } from "../sending/follow.js";
 import type { Outcome } from "../sending/sender.js";
 import type { Outgoing, Transaction } from "../sending/task.js";
 import { BatonError, invalid, TimeoutError } from "../values/errors.js";
+import type { Warn } from "../values/json.js";
 import {
   type Claim,
   decodeEvent,
@@ -14,15 +17,14 @@ import {
   type TaskInfo,
   type TopicEvent,
   type Update,
-  type Wait,
 } from "../values/records.js";
 import { Attempt, type Host, type Runner } from "./attempt.js";
+import { finish, Rules, type Stored } from "./strict.js";
 
 const DEFAULT_ATTEMPTS = 5;
 const DRAIN_ATTEMPTS_MAX = 10_000;
 const DRAIN_ROUNDS_MAX = 2000;
 const SIGNALS_MAX = 32;
-const STATES = { SUCCESS: "done", FAILED: "dead", CANCELLED: "cancelled" };
 
 export interface Testing {
   readonly sent: readonly (Outgoing & { id: string })[];
@@ -35,19 +37,14 @@ export interface Testing {
   close(): void;
 }
 
-type Entry = {
-  task: NewTask;
-  call: Outgoing;
-  info: TaskInfo & { failures: number; waitsFor?: Wait };
-  attempt: number;
-  checkpoint?: string;
-};
+type Entry = Stored & { call: Outgoing; uid: string; attempt: number; output: LogPiece[]; checkpoint?: string };
 
 export class MemoryBroker implements Broker, Testing {
   readonly sent: Testing["sent"][number][] = [];
   readonly published: Testing["published"][number][] = [];
   readonly close: () => void;
-  readonly strict: boolean;
+  readonly warn: Warn;
+  readonly #rules: Rules<Entry> | undefined;
   readonly #entries = new Map<string, Entry>();
   readonly #handlers: Runner;
   readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update) };
@@ -55,7 +52,13 @@ export class MemoryBroker implements Broker, Testing {
 
   constructor(handlers: Runner, strict: boolean, close: () => void) {
     this.#handlers = handlers;
-    this.strict = strict;
+    this.warn = handlers.log.warn;
+    if (strict)
+      this.#rules = new Rules({
+        entries: this.#entries,
+        isDue: (entry) => this.#isDue(entry),
+        dependencies: (task) => this.#dependencies(task),
+      });
     this.close = close;
   }
 
@@ -64,18 +67,22 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async send(tasks: NewTask[], calls: readonly Outgoing[]): Promise<Outcome[]> {
-    return tasks.map((task, index) => {
+    return (tasks as Entry["task"][]).map((task, index) => {
+      const error = this.#rules?.refusalOf(task);
+      if (error) return error;
       const refusal = this.#refusalOf(task);
       if (refusal) return invalid(refusal);
       const first = task.requestId ? this.#withKey(task.queue, task.requestId) : undefined;
-      if (first?.task.payload === task.payload) return { taskId: first.info.taskId, duplicate: true };
+      const isSame = first?.task.payload === task.payload && !(this.#rules && first.task.taskType !== task.taskType);
+      if (isSame) return { taskId: first.info.taskId, duplicate: true };
       if (first) return new BatonError("conflict", "the key was used for another payload");
       const taskId = String(this.#entries.size + 1);
       const call = { ...(calls[index] as Outgoing), id: taskId, input: JSON.parse(task.payload) };
       this.sent.push(call);
       if (task.latest) this.#replaceBy(task, taskId);
       const info: Entry["info"] = { taskId, queue: task.queue, status: "PENDING", state: "ready", failures: 0, logs: [] };
-      this.#entries.set(taskId, { task, call, info, attempt: 1 });
+      const dueAt = (this.#rules?.now ?? 0) + ((Date.parse(String(task.runAt)) - Date.now()) / 1000 || Number(task.delay ?? 0));
+      this.#entries.set(taskId, { task, call, info, uid: task.uid ?? randomUUID(), attempt: 1, output: [], dueAt });
       return { taskId };
     });
   }
@@ -86,15 +93,31 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async info(id: string): Promise<TaskInfo> {
-    return { ...this.#entry(id).info };
+    return this.#rules?.show(this.#entry(id)) ?? { ...this.#entry(id).info };
   }
 
   async ended(id: string): Promise<TaskInfo> {
-    if (hasEnded(this.#entry(id).info)) return this.info(id);
+    const info = await this.info(id);
+    if (hasEnded(info)) return info;
     throw new TimeoutError(`task ${id} has not ended: under app.testing(), tasks run only in drain()`);
   }
 
+  /** The last progress stays in sight, as for a follower that was there in time. */
+  async news(id: string, cursor: string): Promise<News> {
+    this.#rules?.settle();
+    const { info, output } = this.#entry(id);
+    const news = { info: { ...info }, pieces: output.slice(Number(cursor)), cursor: String(output.length), more: false };
+    const isIdle = [...this.#entries.values()].every((other) => other.info.status !== "RUNNING");
+    if (cursor && news.pieces.length === 0 && isIdle && !hasEnded(info)) {
+      throw Object.assign(new TimeoutError(`task ${id} has not ended: under app.testing(), tasks run only in drain()`), {
+        retryable: false,
+      });
+    }
+    return news;
+  }
+
   async signal(id: string, name: string, json: string): Promise<void> {
+    this.#rules?.settle();
     const { info } = this.#entry(id);
     if (hasEnded(info) && info.status !== "FAILED") throw new BatonError("conflict", `task ${id} has ended, so it takes no signal`);
     const signals = { [name]: JSON.parse(json), ...info.signals };
@@ -105,6 +128,8 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async cancel(id: string): Promise<void> {
+    const status = this.#rules?.show(this.#entry(id)).status;
+    if (status === "SUCCESS" || status === "FAILED") throw new BatonError("conflict", `task ${id} has already ended`);
     finish(this.#entry(id), "CANCELLED");
   }
 
@@ -128,10 +153,19 @@ export class MemoryBroker implements Broker, Testing {
     for (const { info } of this.#entries.values()) if (info.waitsFor?.delay) delete info.waitsFor;
     for (let round = 0; round < DRAIN_ROUNDS_MAX; round++) {
       const before = this.#claims;
-      await this.#runRound();
+      await (this.#rules ? this.#runByRules(this.#rules) : this.#runRound());
       if (this.#claims === before) return;
     }
     throw invalid("drain() does not come to an end: a workflow keeps sleeping or gathering");
+  }
+
+  /** Makes as many attempts as there are unfinished tasks. */
+  async #runByRules(rules: Rules<Entry>): Promise<void> {
+    for (let left = [...this.#entries.values()].filter(({ info }) => !hasEnded(info)).length; left > 0; left--) {
+      const entry = rules.next(({ task }) => this.#handlers.serves(task.taskType));
+      if (!entry) return;
+      await this.#attempt(entry);
+    }
   }
 
   async #runRound(): Promise<void> {
@@ -158,16 +192,21 @@ export class MemoryBroker implements Broker, Testing {
   async #attempt(entry: Entry): Promise<Ending["op"]> {
     const { task, info, attempt, checkpoint } = entry;
     delete info.waitsFor;
-    const grant = { token: String(++this.#claims), attempt, createdAt: new Date().toISOString() };
+    const { maxTotalAttempts, attempts = maxTotalAttempts ?? DEFAULT_ATTEMPTS } = entry.call.options;
+    entry.token = String(++this.#claims);
+    const grant = { token: entry.token, uid: entry.uid, attempt, attemptLimit: attempts, createdAt: new Date().toISOString() };
     const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint, signals: info.signals };
     Object.assign(info, { status: "RUNNING", attempts: claim.attempt });
     const ending = await this.#handlers.run(new Attempt(claim, this.#host));
     if (!hasEnded(info)) info.status = "PENDING";
     if (ending.op === "complete") {
       info.result = ending.result;
-      finish(entry, "SUCCESS");
+      entry.returned = true;
+      if (!this.#rules) finish(entry, "SUCCESS"); // The rules wait for its children.
       return ending.op;
     }
+    const backoff = Math.min(Number(task.backoffMin ?? 1) * 2 ** info.failures, Number(task.backoffMax ?? 300));
+    entry.dueAt = (this.#rules?.now ?? 0) + (ending.op === "fail" ? (ending.delay ?? backoff) : ending.signal ? 0 : (ending.delay ?? 0));
     if (ending.op === "release" && ending.checkpoint) {
       const { op, checkpoint: steps, sequence: _sequence, ...waitsFor } = ending;
       entry.checkpoint = steps;
@@ -176,10 +215,10 @@ export class MemoryBroker implements Broker, Testing {
     }
     if (ending.op === "release") info.waitsFor = { delay: ending.delay };
     for (const child of this.#entries.values()) {
-      if (child.task.withCompletion && child.task.parentToken === claim.token) finish(child, "CANCELLED");
+      child.discarded ||= child.task.withCompletion && child.task.parentToken === claim.token;
+      if (child.discarded) finish(child, "CANCELLED");
     }
     if (ending.op === "fail") {
-      const { maxTotalAttempts, attempts = maxTotalAttempts ?? DEFAULT_ATTEMPTS } = entry.call.options;
       info.reason = ending.reason;
       entry.attempt++;
       if (++info.failures >= Math.min(attempts, maxTotalAttempts ?? Infinity) || ending.dead) finish(entry, "FAILED");
@@ -189,8 +228,10 @@ export class MemoryBroker implements Broker, Testing {
 
   #update(attempt: Attempt, update: Update): void {
     const entry = this.#entry(attempt.claim.taskId);
-    if (update.op === "log") entry.info.logs?.push(...update.text.slice(0, -1).split("\n"));
-    else if (update.op === "progress") entry.info.progress = { percent: update.percent, text: update.text };
+    if (update.op === "log") {
+      entry.info.logs?.push(...update.text.slice(0, -1).split("\n"));
+      entry.output.push({ text: update.text, attempt: attempt.claim.attempt });
+    } else if (update.op === "progress") entry.info.progress = { percent: update.percent, text: update.text };
     else {
       entry.checkpoint = update.checkpoint;
       if (update.step) entry.info.failures = 0;
@@ -242,8 +283,4 @@ export class MemoryBroker implements Broker, Testing {
     if (entry) return entry;
     throw new BatonError("not_found", `there is no task ${id}`);
   }
-}
-
-function finish({ info }: Entry, status: keyof typeof STATES): void {
-  if (!hasEnded(info)) Object.assign(info, { status, state: STATES[status] });
 }

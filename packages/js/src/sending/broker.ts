@@ -1,12 +1,14 @@
 // What an app needs of Baton, and how it gets that over REST. `app.testing()` puts another broker in its place.
-import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../transport/cluster.js";
 import type { Settings } from "../transport/settings.js";
 import { Turns } from "../transport/turns.js";
 import { BatonError, TimeoutError } from "../values/errors.js";
+import type { Warn } from "../values/json.js";
 import { errorOf } from "../values/problems.js";
 import { hasEnded, type NewEvent, type NewTask, type TaskInfo } from "../values/records.js";
+import { sleep } from "../values/timers.js";
 import { now, segment, toJson } from "../values/values.js";
+import type { News } from "./follow.js";
 import type { TaskAccess } from "./run.js";
 import { type MayPostpone, type Outcome, Sender } from "./sender.js";
 import type { Outgoing, Transaction } from "./task.js";
@@ -35,7 +37,10 @@ export class RestBroker implements Broker {
   readonly #turns = new Turns(OPEN_WAITS_MAX + 32);
   #waiters = 0;
 
-  constructor(settings: Settings) {
+  constructor(
+    settings: Settings,
+    readonly warn: Warn,
+  ) {
     this.cluster = new Cluster(settings);
     this.#sender = new Sender(this.cluster);
   }
@@ -78,6 +83,14 @@ export class RestBroker implements Broker {
     }
   }
 
+  news(id: string, cursor: string, timeout?: number, signal?: AbortSignal): Promise<News> {
+    const get = <T>(rest: string) => this.cluster.ask<T>({ method: "GET", path: `/tasks/${segment(id)}${rest}` }, { timeout, signal });
+    return this.#turns.take(timeout ?? Infinity, async () => {
+      const info = await get<TaskInfo>("?logs=false");
+      return { ...(await get<News>(`/logs${cursor && `?cursor=${cursor}`}`)), info };
+    });
+  }
+
   async signal(id: string, name: string, body: string): Promise<void> {
     await this.cluster.ask({ method: "POST", path: `/tasks/${segment(id)}/signals/${segment(name)}`, body });
   }
@@ -91,18 +104,18 @@ export class RestBroker implements Broker {
     return settings.maxTasks ?? 0;
   }
 
-  async find(queue: string, key: string, timeout?: number): Promise<string | undefined> {
+  async find(queue: string, key: string, timeout?: number, signal?: AbortSignal): Promise<string | undefined> {
     const path = `/tasks?queue=${segment(queue)}&requestId=${segment(key)}`;
-    return (await this.cluster.ask<{ tasks: TaskInfo[] }>({ method: "GET", path }, { timeout })).tasks[0]?.taskId;
+    return (await this.cluster.ask<{ tasks: TaskInfo[] }>({ method: "GET", path }, { timeout, signal })).tasks[0]?.taskId;
   }
 
-  async found(queue: string, key: string, timeout: number): Promise<string | undefined> {
+  async found(queue: string, key: string, timeout: number, signal?: AbortSignal): Promise<string | undefined> {
     // After a rollback the task never comes, so the search for it ends even without a timeout.
     const deadline = now() + (timeout === Infinity ? this.cluster.settings.sendTimeout : timeout);
     const left = () => Math.max(0, deadline - now());
     for (let pause = 0.01; ; pause = Math.min(2 * pause, 1)) {
       try {
-        const id = await this.#turns.take(left(), () => this.find(queue, key, left()));
+        const id = await this.#turns.take(left(), () => this.find(queue, key, left(), signal));
         if (id || left() === 0) return id;
       } catch (error) {
         if (!(error instanceof BatonError && error.retryable)) throw error;

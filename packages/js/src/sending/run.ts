@@ -1,22 +1,28 @@
 // A run: the sender's handle on a task that was sent. SendManyError is here because it holds runs.
 import { BatonError, type Duration, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
+import { type Json, type Warn, warnOfLargeIntegers } from "../values/json.js";
 import type { Status, TaskInfo } from "../values/records.js";
+import { shareClasses } from "../values/shared.js";
 import { checkName, checkOptions, fromStored, now, seconds, toStoredJson } from "../values/values.js";
+import { type Followed, follow, type News, unlessAborted } from "./follow.js";
 
 const SIGNAL_BYTES_MAX = 1024;
 
 export type WaitOptions = { timeout?: Duration | undefined };
+export type FollowOptions = WaitOptions & { signal?: AbortSignal | undefined };
 
 /** What a run needs of a broker. */
 export interface TaskAccess {
+  readonly warn: Warn;
   /** With `wait`, even 0, the log may be left out. */
   info(id: string, wait?: number): Promise<TaskInfo>;
   ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
+  news(id: string, cursor: string, timeout?: number, signal?: AbortSignal): Promise<News>;
   signal(id: string, name: string, json: string): Promise<void>;
   cancel(id: string): Promise<void>;
   find(queue: string, key: string): Promise<string | undefined>;
   /** Like `find`, but waits for the task to appear. */
-  found(queue: string, key: string, timeout: number): Promise<string | undefined>;
+  found(queue: string, key: string, timeout: number, signal?: AbortSignal): Promise<string | undefined>;
 }
 
 export class Run<Result = unknown> {
@@ -27,6 +33,8 @@ export class Run<Result = unknown> {
   declare readonly key?: string;
   /** True if the key was known, so that this is the run of an earlier send. */
   readonly duplicate: boolean;
+  /** Never set. It carries the type of the result, which `result()` takes from here so that a Run<string> is still a Run<unknown>. */
+  declare readonly "~result"?: [Result];
   readonly #broker: TaskAccess;
 
   /** @internal */
@@ -66,10 +74,10 @@ export class Run<Result = unknown> {
   }
 
   /** Returns the id. With a timeout, it waits for the relay. */
-  async #find(timeout?: number): Promise<string> {
+  async #find(timeout?: number, signal?: AbortSignal): Promise<string> {
     const { queue, key } = this;
     if (this.id || !queue || !key) return this.id;
-    const id = await (timeout === undefined ? this.#broker.find(queue, key) : this.#broker.found(queue, key, timeout));
+    const id = await (timeout === undefined ? this.#broker.find(queue, key) : this.#broker.found(queue, key, timeout, signal));
     if (id) return Object.assign(this, { id }).id;
     const causes = "its transaction has not committed, or the relay has not sent it yet or has set it aside";
     const message = `the queue ${queue} has no task with the key ${JSON.stringify(key)}: ${causes}`;
@@ -91,10 +99,21 @@ export class Run<Result = unknown> {
   }
 
   /** Like `wait`, and returns what the handler returned. Throws ResultExpired if that is not kept. */
-  async result(options: WaitOptions = {}): Promise<Result> {
+  async result<Value = Result>(this: Run<Value>, options: WaitOptions = {}): Promise<Json<Value>> {
     const { taskId, result, resultBase64 } = await this.#success(options, true);
     if (result === undefined && resultBase64 === undefined) throw new ResultExpired(taskId);
-    return fromStored(result, resultBase64) as Result;
+    warnOfLargeIntegers(result, `the result of task ${taskId}`, this.#broker.warn);
+    return fromStored(result, resultBase64) as Json<Value>;
+  }
+
+  /** Yields the task's output and progress as they come, until it has ended in any way. Throws TimeoutError, or the signal's reason. */
+  async *follow(options: FollowOptions = {}): AsyncGenerator<Followed, void> {
+    checkOptions(options, ["timeout", "signal"]);
+    const { signal } = options;
+    const timeout = options.timeout === undefined ? Infinity : seconds(options.timeout, "timeout");
+    const deadline = now() + timeout;
+    const id = await unlessAborted(() => this.#find(timeout, signal), signal);
+    yield* follow((...look) => this.#broker.news(...look, signal), id, deadline, signal);
   }
 
   async #success(options: WaitOptions, withResult: boolean): Promise<TaskInfo> {
@@ -126,3 +145,5 @@ export class SendManyError extends BatonError {
     super(first.code, `${count}; item ${outcomes.indexOf(first)}: ${first.message}`, retryable, first.causeCode);
   }
 }
+
+shareClasses({ Run, SendManyError });

@@ -1,7 +1,7 @@
 // The managers of a cluster: which one to ask, the connections to each, and when to try again.
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { BatonError, OutcomeUnknown } from "../values/errors.js";
 import { causeOf, errorOf, type Problem } from "../values/problems.js";
+import { nextTurn, sleep } from "../values/timers.js";
 import { fromStored, isRecord, now } from "../values/values.js";
 import { Connection, isNativePort, NotHttp, type Request } from "./connection.js";
 import type { Settings } from "./settings.js";
@@ -163,10 +163,11 @@ export class Cluster {
   }
 
   /** Tries until there is an answer. With `once`, which names what the request stores, it never stores that twice. */
-  async ask<T>(request: Request, { timeout, once }: { timeout?: number; once?: string } = {}): Promise<T> {
+  async ask<T>(request: Request, { timeout, once, signal }: { timeout?: number; once?: string; signal?: AbortSignal } = {}): Promise<T> {
     const retries = new Retries(this.settings, timeout);
     return this.#turns.take(timeout ?? this.settings.sendTimeout, async () => {
       for (;;) {
+        signal?.throwIfAborted();
         const { value, problem } = await this.tryOnce<T>(request, once ? ANSWER_TIMEOUT : retries.patience(request.wait));
         if (!problem) return value;
         // Only numbered sends tell whether they stored anything, so any other write that broke off is in doubt.

@@ -2,6 +2,7 @@
 // request would bound the rate of a worker with few slots.
 import { connect, isIP, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
+import { clearInterval, setInterval } from "../values/timers.js";
 import { now } from "../values/values.js";
 import { readCredentials, type Settings } from "./settings.js";
 

@@ -1,5 +1,6 @@
 // Bounds how many actions run at once. The others wait in their order, each until its own deadline.
 import { TimeoutError } from "../values/errors.js";
+import { clearTimeout, setTimeout } from "../values/timers.js";
 
 /** Even a caller with no time left gets this long, so that a last look at a task is not lost to a short queue. */
 const PATIENCE_MIN = 0.5;

@@ -137,6 +137,11 @@ class Backend:
         """Returns the task without its log."""
         return await self.request(waiter, "GET", f"/tasks/{task_id}?logs=false")
 
+    async def news(self, waiter: Waiter, task_id: str, cursor: str, deadline: float) -> tuple[Object, Object]:
+        """Returns the task, and the page of its log that begins at the cursor. In this order, the log of a task that has ended is whole."""
+        task = await self.cluster.request(waiter, "GET", f"/tasks/{task_id}?logs=false", deadline=deadline)
+        return task, await self.cluster.request(waiter, "GET", f"/tasks/{task_id}/logs{cursor and '?cursor='}{cursor}", deadline=deadline)
+
     async def max_tasks(self, waiter: Waiter, queue: str) -> int:
         """Returns 0 if the queue has no limit."""
         return int((await self.request(waiter, "GET", f"/queues/{quote(queue, safe='')}"))["settings"].get("maxTasks", 0))

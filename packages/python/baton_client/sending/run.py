@@ -3,6 +3,7 @@
 import base64
 import json
 import math
+from collections.abc import AsyncGenerator, Generator
 from dataclasses import dataclass, field
 from time import monotonic
 from typing import Any, Generic, cast
@@ -11,11 +12,12 @@ from ..errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, Timeo
 from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
 from ..values import Duration, Object, check_name, encode, seconds
 from ..values.typed import Reader
-from .backend import Backend
+from .backend import ENDED, Backend
 from .call import R
 
 _SIGNAL_BYTES_MAX = 1024
 _LOOKS_PER_SECOND = 250  # Shared by the waits of one event loop that get no long poll.
+_GAP_PATIENCE = 30  # How long a part of a log may be out of reach, as during a failover, before it counts as a gap.
 
 
 @dataclass(unsafe_hash=True)
@@ -73,6 +75,52 @@ class Run(Generic[R]):
 
     async def result_async(self, timeout: Duration | None = None) -> R:
         return cast(R, self._decode(await self._success(ASYNC, timeout, needs_result=True)))
+
+    def follow(self, timeout: Duration | None = None) -> Generator[Object, None, None]:
+        """Yields the task's output and progress as they come, until it has ended in any way. Raises TimeoutError.
+
+        The `type` of an item is "output" with `text` and `attempt`, "progress" with `percent` and `text`,
+        or "gap" with `bytes` and `attempt`.
+        """
+        items = self._follow(BLOCKING, timeout)
+        while item := block(anext(items, None)):
+            yield item
+
+    def follow_async(self, timeout: Duration | None = None) -> AsyncGenerator[Object, None]:
+        return self._follow(ASYNC, timeout)
+
+    async def _follow(self, waiter: Waiter, timeout: Duration | None) -> AsyncGenerator[Object, None]:
+        """It holds nothing while it yields, so its caller may leave at any time."""
+        deadline = math.inf if timeout is None else monotonic() + seconds(timeout)
+        search_until = monotonic() + self._backend.cluster.timeout if timeout is None else deadline
+        task_id, cursor, progress, obstacle, pause, gap_at = self.id, "", None, "", 0.025, math.inf
+        while True:
+            try:
+                task_id = task_id or await self._find(waiter, search_until + 1)
+                task, page = await self._backend.news(waiter, task_id, cursor, max(deadline, monotonic()) + 1)
+            except BatonError as error:
+                obstacle = _wait_out(error, obstacle)
+            else:
+                unavailable = any("unavailableBytes" in piece for piece in page["pieces"])
+                gap_at = min(gap_at, monotonic() + _GAP_PATIENCE) if unavailable else math.inf
+                obstacle = "a part of its log is unavailable" if unavailable else f"it is {task['status']}"
+                if "replacedBy" in task:
+                    task_id, cursor = task["replacedBy"], ""
+                    continue
+                if not unavailable or monotonic() >= gap_at:
+                    items, cursor = list(map(_item_of, page["pieces"])), page["cursor"]
+                    if task.get("progress", progress) != progress:
+                        items.append({"type": "progress", **(progress := task["progress"])})
+                    for item in items:
+                        pause = 0.025
+                        yield item
+                    if task["status"] in ENDED and not page["more"]:
+                        return
+                    pause = 0 if page["more"] else pause
+            if monotonic() >= (deadline if task_id else search_until):
+                raise TimeoutError(f"following task {task_id or repr(self.key)} has timed out: {obstacle}")
+            await waiter.sleep(pause)
+            pause = min(pause * 2 + 0.01, 0.25)
 
     async def _find(self, waiter: Waiter, deadline: float = math.inf) -> str:
         if not (found := self.id or await self._backend.find(waiter, self.queue, self.key, deadline)):
@@ -137,10 +185,7 @@ class Run(Generic[R]):
                     return task
                 obstacle = f"it is {task['status']}"
             except BatonError as error:
-                # An outage is waited out, unless there was no manager from the start.
-                if not error.retryable or isinstance(error, TimeoutError) or (isinstance(error, Unreachable) and not obstacle):
-                    raise
-                obstacle = str(error)
+                obstacle = _wait_out(error, obstacle)
             if monotonic() >= (deadline if task_id else search_until):
                 raise TimeoutError(f"the wait for task {task_id or repr(self.key)} has timed out: {obstacle}")
             await waiter.sleep(max(next_look - monotonic(), 0))
@@ -150,6 +195,19 @@ class Run(Generic[R]):
         if "result" not in task and "resultBase64" not in task:
             raise ResultExpired(f"task {task['taskId']} has succeeded, but its result is no longer kept, or it has result=False")
         return self._read(result_of(task)) if self._read else result_of(task)
+
+
+def _wait_out(error: BatonError, obstacle: str) -> str:
+    """An outage becomes the next obstacle of a wait, unless there was no manager from the start. Other errors are raised."""
+    if not error.retryable or isinstance(error, TimeoutError) or (isinstance(error, Unreachable) and not obstacle):
+        raise error
+    return str(error)
+
+
+def _item_of(piece: Object) -> Object:
+    if "text" in piece:
+        return {"type": "output", "text": piece["text"], "attempt": piece.get("attempt", 0)}
+    return {"type": "gap", "bytes": piece.get("omittedBytes") or piece["unavailableBytes"], "attempt": piece.get("attempt", 0)}
 
 
 def result_of(task: Object) -> Any:

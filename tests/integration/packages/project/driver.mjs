@@ -34,6 +34,10 @@ const calls = {
   verify_webhook: verifyWebhook,
   publish: (subject, payload) => topic.publish(payload, { subject }),
   round_trips_at_once: (count) => Promise.all(Array.from({ length: count }, (_, value) => roundTrip(value))),
+  /** Prints each item as an answer of its own, and returns null at the end. */
+  async follow(id, timeout) {
+    for await (const value of app.run(id).follow({ timeout: timeout ?? undefined })) console.log(JSON.stringify({ value }));
+  },
   async send_each(count) {
     const runs = [];
     while (runs.length < count) runs.push(await echo.send({ value: runs.length }));

@@ -46,6 +46,12 @@ def round_trips_at_once(count):
         return list(itertools.chain(pool.map(in_thread, range(count // 2)), asyncio.run(in_coroutines())))
 
 
+def follow(task_id, timeout):
+    """Prints each item as an answer of its own, and returns None at the end."""
+    for item in app.run(task_id).follow(timeout):
+        print(json.dumps({"value": item}), flush=True)
+
+
 def create_topic(match):
     shop.topic.create()
     shop.topic.subscribe(f"{shop.QUEUE}.events", match=match, start="first")
@@ -66,6 +72,7 @@ CALLS = {
     "wait": lambda task_id, timeout: app.run(task_id).wait(timeout=timeout),
     "status": lambda task_id: app.run(task_id).status(),
     "statuses_at_once": lambda task_id, count: list(ThreadPoolExecutor(count).map(lambda _: app.run(task_id).status(), range(count))),
+    "follow": follow,
     "cancel": lambda task_id: app.run(task_id).cancel(),
     "signal": lambda task_id, name, value: app.run(task_id).signal(name, value),
     "find": lambda queue, key: (run := app.find(queue, key)) and run.id,

@@ -1,0 +1,113 @@
+"""`app.testing(strict=True)` and a real cluster pass the same cases."""
+
+import asyncio
+import json
+import re
+import runpy
+from contextlib import nullcontext, suppress
+from contextvars import ContextVar
+from types import SimpleNamespace
+
+import pytest
+
+from baton_client import current_job
+from support import ROOT, raises, wait_for
+
+
+def expand(value):
+    if "$repeat" in value:
+        return value["$repeat"][0] * value["$repeat"][1]
+    return {f"h{number}": "a" for number in range(value["$keys"])} if "$keys" in value else value
+
+
+CASES = json.loads((ROOT / "../../tests/support/strict_cases.json").read_text(), object_hook=expand)
+
+
+@pytest.fixture
+def actor(tasks, tmp_path, monkeypatch, cleanup):
+    monkeypatch.setenv("ACTOR_JOURNAL", str(journal := tmp_path / "journal"))
+    journal.touch()
+    module = SimpleNamespace(**runpy.run_path(str(ROOT / "tests/actor.py")), order=lambda: journal.read_text().split())
+    cleanup.callback(module.app.close)
+    return module
+
+
+@pytest.fixture(params=["stand-in", pytest.param("cluster", marks=pytest.mark.slow)])
+def work(request, actor, cleanup, start_worker):
+    """Chooses where the actor's tasks go, and returns the function that has them run."""
+    if request.param == "cluster":
+        return lambda: start_worker("--concurrency=1", app="actor:app")
+    return cleanup.enter_context(actor.app.testing(strict=True)).drain
+
+
+def differences(run, wanted):
+    info = run.info()
+    info["reason"] = re.sub(r"\d+", "#", info["reason"]) if "reason" in info else None
+    return {name: info.get(name) for name in wanted if info.get(name) != wanted[name]}
+
+
+@pytest.mark.parametrize("options, code", CASES["options"], ids=lambda value: str(value)[:60])
+def test_options_are_taken_or_refused(actor, work, options, code):
+    if code:
+        with raises(code):
+            actor.act.options(**options).send({})
+    else:
+        assert actor.act.options(**options).send({}).id
+
+
+@pytest.mark.parametrize("story", CASES["stories"], ids=lambda story: story["name"])
+def test_a_story_goes_as_it_is_told(actor, work, story):
+    runs = {}
+    for role in story["tasks"]:
+        options = dict(role.get("options", {}))
+        if "after" in options:
+            options["after"] = [runs[name] for name in options["after"]]
+        task, argument = actor.act.options(**options), {name: value for name, value in role.items() if name != "duplicate"}
+        if "refused" in role:
+            with raises(role["refused"]):
+                task.send(argument)
+            continue
+        run = runs[role["name"]] = task.send(argument)
+        assert run.duplicate == ("duplicate" in role)
+        if "cancel" in role:
+            with nullcontext() if role["cancel"] is True else raises(role["cancel"]):
+                run.cancel()
+        assert differences(run, role.get("sent", {})) == {}, role["name"]
+    if "order" in story:
+        work()
+        ends = [(runs[role["name"]], role["ended"]) for role in story["tasks"] if "ended" in role]
+        with suppress(AssertionError):  # The checks below say more.
+            wait_for(lambda: len(actor.order()) >= len(story["order"]) and not any(differences(run, end) for run, end in ends))
+        assert [differences(run, end) for run, end in ends] == [{}] * len(ends)
+        assert actor.order() == story["order"]
+
+
+@pytest.mark.parametrize("strict", [False, True])
+def test_the_stand_in_gives_each_task_one_uid_of_its_own(app, strict):
+    uids = []
+
+    @app.task(name="note", attempts=2)
+    def note():
+        uids.append(current_job().uid)
+        raise ValueError("again")
+
+    for _ in range(2):
+        with app.testing(strict=strict) as recorder:
+            note.send()
+            recorder.drain()
+    assert uids[0] == uids[1] != uids[2] == uids[3]
+
+
+@pytest.mark.parametrize("in_loop", [False, True])
+def test_no_context_variable_reaches_the_next_task_of_a_drain(app, recorder, in_loop):
+    user = ContextVar("user", default=None)
+
+    def plain():
+        return [user.get(), user.set("ada")][0]
+
+    async def awaited():
+        return plain()
+
+    runs = [task.send() for task in [app.task(name="plain")(plain), app.task(name="awaited")(awaited)] * 2]
+    asyncio.run(recorder.drain_async()) if in_loop else recorder.drain()
+    assert [run.result() for run in runs] == [None] * 4
