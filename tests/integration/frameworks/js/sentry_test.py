@@ -53,6 +53,14 @@ def test_the_next_worker_reports_a_crash(site, sentry):
     assert event["level"] == "error" and "crash" in text_of(event)
 
 
+def test_an_event_has_the_user_of_its_own_task_and_of_no_other(site, sentry):
+    worker = site.worker()
+    assert site.outcome(site.send("failFor", {"user": "Ada"})) == site.outcome(site.send("calculate")) == "dead"
+    assert worker.terminate() == 0
+    users = {exception_of(event)[0]: event.get("user", {}).get("id") for event in sentry.events}
+    assert users == {"Error": "Ada", "RangeError": None}
+
+
 def test_postponing_and_suspending_are_no_events(site, sentry):
     worker = site.worker()
     assert [site.result(site.send(task)) for task in ("postpone", "suspend")] == ["later", "awake"]

@@ -37,6 +37,14 @@ def test_a_crash_and_a_stop_at_the_time_limit_are_one_event_with_the_name_and_th
     assert event["level"] == "error" and task in text_of(event) and cause in text_of(event)
 
 
+def test_an_event_has_the_user_of_its_own_task_and_of_no_other(site, sentry):
+    worker = site.worker()
+    assert site.outcome(site.send("fail_for", {"user": "Ada"})) == site.outcome(site.send("divide")) == "dead"
+    assert worker.terminate() == 0
+    users = {exception_of(event)[0]: event.get("user", {}).get("id") for event in sentry.events}
+    assert users == {"PermissionError": "Ada", "ZeroDivisionError": None}
+
+
 def test_postponing_and_suspending_are_no_events(site, sentry):
     worker = site.worker()
     assert [site.result(site.send(task)) for task in ("postpone", "suspend")] == ["later", "awake"]

@@ -3,6 +3,7 @@ import os
 import signal
 import threading
 
+import sentry_sdk
 from baton_client import App, Postpone, current_job
 
 app = App(convert=True)
@@ -21,6 +22,12 @@ async def divide_async():
 @app.task
 def divide_in_a_step():
     current_job().step("first", lambda: 1 / 0)
+
+
+@app.task
+def fail_for(user: str):
+    sentry_sdk.set_user({"id": user})
+    raise PermissionError
 
 
 @app.task
