@@ -21,13 +21,14 @@ def test_a_task_sees_the_rows_of_the_test_and_leaves_them(task):
 
 @pytest.mark.django_db
 @pytest.mark.parametrize("task", [probes.query, probes.query_async])
-@async_to_sync  # Django's TestCase runs an async test in this way.
-async def test_so_it_does_in_an_async_test(task):
-    await User.objects.acreate(username="Ada")
-    with app.testing() as recorder:
-        run = await task.send_async("SELECT username FROM auth_user")
-        await recorder.drain_async()
-        assert await run.result_async() == ["Ada"]
+def test_so_it_does_in_an_async_test(task):
+    async def send_and_drain():
+        await User.objects.acreate(username="Ada")
+        with app.testing() as recorder:
+            run = await task.send_async("SELECT username FROM auth_user")
+            await recorder.drain_async()
+            return await run.result_async()
+    assert async_to_sync(send_and_drain)() == ["Ada"]  # Django's TestCase runs an async test in this way.
 
 
 def test_a_task_without_queries_needs_no_access_to_the_database():
