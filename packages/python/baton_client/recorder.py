@@ -1,11 +1,13 @@
 """The stand-in for a cluster under `app.testing()`."""
 
 import asyncio
+import functools
 import itertools
 import json
 import math
 import os
-from collections.abc import Iterator, Sequence
+import sys
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing
 from contextvars import copy_context
@@ -28,6 +30,11 @@ _ROUNDS_MAX = 2000
 _DEFAULT_FAILURES_MAX = 5
 
 
+def _asgiref() -> Any:
+    """Django's queries must run in the thread of the test, whose transaction has its rows. Only asgiref leads them there."""
+    return "django.db" in sys.modules and sys.modules.get("asgiref.sync")
+
+
 class Recorder(Backend):
     """`sent` has the calls that have made a task, and `published` has the events."""
 
@@ -47,14 +54,23 @@ class Recorder(Backend):
         A postponed task waits for the next drain. So does a wait for a signal, which then reaches its timeout if it has one.
         """
         with closing(asyncio.Runner(loop_factory=asyncio.new_event_loop)) as loop:
-            for handler, claim in self._attempts():
+            for handler, claim in (attempts := self._attempts()):
+                if handler.is_async and (asgiref := _asgiref()):
+                    asgiref.async_to_sync(self._run_in_loop)(itertools.chain([(handler, claim)], attempts))
+                    break
                 running, context = self._run(handler, claim), copy_context()  # No variable of one task reaches the next.
                 self._end(claim, loop.run(running, context=context) if handler.is_async else context.run(lambda: block(running)))
 
     async def drain_async(self) -> None:
-        for handler, claim in self._attempts():
+        await self._run_in_loop(self._attempts())
+
+    async def _run_in_loop(self, attempts: Iterator[tuple[Handler, Claim]]) -> None:
+        for handler, claim in attempts:
             running = self._run(handler, claim)
-            self._end(claim, await (asyncio.create_task(running) if handler.is_async else asyncio.to_thread(lambda: block(running))))
+            if not handler.is_async:
+                call: Callable[[], Any] = functools.partial(block, running)
+                running = asgiref.sync_to_async(call)() if (asgiref := _asgiref()) else asyncio.to_thread(call)
+            self._end(claim, await asyncio.create_task(running))
 
     async def _run(self, handler: Handler, claim: Claim) -> Object:
         return dict(await Execution(claim, self, self._app).run(handler))

@@ -62,7 +62,7 @@ class Rules:
         """Yields the task that runs next, as many times as there are unfinished tasks."""
         for _ in [task for task in self._tasks.values() if task["status"] not in ENDED]:
             self._settle()
-            if not (waiting := [task for task in self._tasks.values() if task["state"] in ("ready", "delayed") and may_run(task)]):
+            if not (waiting := [task for task in self._tasks.values() if may_run(task) and task["state"] in ("ready", "delayed")]):
                 return
             task = min(waiting, key=lambda task: (max(task["dueAt"], self._now), -int(task.get("priority", 5))))
             self._now = max(task["dueAt"], self._now)
@@ -71,7 +71,9 @@ class Rules:
     def show(self, task: Object) -> Object:
         self._settle()
         info = {name: task[name] for name in _SHOWN if name in task and not (name == "progress" and task["status"] in ENDED)}
-        if task["status"] not in _STATES:
+        if task["status"] in _STATES:
+            info["state"] = _STATES[task["status"]]
+        else:
             info["status"] = "PENDING" if task["state"] == "ready" else "SCHEDULED"
             info |= {"waitsFor": {"signal": task["waitsFor"]["signal"]}} if "signal" in task.get("waitsFor", ()) else {}
         info["attempts"] = task.get("attempts", 0) - ("waitsFor" in task)  # An attempt that ends by waiting does not count.
@@ -99,14 +101,11 @@ class Rules:
         """Gives each task its state, and ends those whose dependencies or children decide that."""
         while True:
             keys: set[tuple[str, object]] = set()
-            if not [task for task in self._tasks.values() if self._ends(task, keys)]:
+            if not [task for task in self._tasks.values() if task["status"] not in ENDED and self._ends(task, keys)]:
                 return
 
     def _ends(self, task: Object, keys: set[tuple[str, object]]) -> bool:
         """`keys` collects the ordering keys of the unfinished tasks."""
-        if task["status"] in ENDED:
-            task["state"] = _STATES[task["status"]]
-            return False
         returned, policy = task["status"] == "RETURNED", task.get("onFailed", "fail")
         awaited = [child for child in self._tasks.values() if child.get("parent") == task["taskId"]
                    and not (child.get("awaited") or child.get("discarded"))] if returned else self._dependencies(task)
@@ -116,12 +115,13 @@ class Rules:
             task.update(status="FAILED", reason=reason)
         elif returned and not missing:
             task["status"] = "SUCCESS"
+        is_due = self._is_due(task)
         key, parent = (task["queue"], task.get("latest", task.get("orderKey"))), self._tasks.get(task.get("parent", ""), {})
         if task.get("withCompletion") and (parent["status"], parent["token"]) == ("RUNNING", task["parentToken"]):
             task["state"] = "pending"
-        elif missing or (key[1] and key in keys) or not (self._is_due(task) or "delay" in task.get("waitsFor", ())):
-            task["state"] = _STATES.get(task["status"], "blocked")
+        elif missing or (key[1] and key in keys) or not (is_due or "delay" in task.get("waitsFor", ())):
+            task["state"] = "blocked"
         else:
-            task["state"] = "ready" if self._is_due(task) and task["dueAt"] <= self._now else "delayed"
+            task["state"] = "ready" if is_due and task["dueAt"] <= self._now else "delayed"
         keys.add(key)
         return task["status"] in ENDED

@@ -83,10 +83,11 @@ def test_a_story_goes_as_it_is_told(actor, work, story):
 
 
 @pytest.mark.parametrize("strict", [False, True])
-def test_the_stand_in_gives_each_task_one_uid_of_its_own(app, strict):
-    uids = []
+def test_the_stand_in_gives_each_task_one_uid_of_its_own_and_knows_its_last_failure(app, strict):
+    uids, last = [], []
+    app.on_last_failure(lambda job, error: last.append(job.attempt))
 
-    @app.task(name="note", attempts=2)
+    @app.task(name="note")
     def note():
         uids.append(current_job().uid)
         raise ValueError("again")
@@ -95,7 +96,7 @@ def test_the_stand_in_gives_each_task_one_uid_of_its_own(app, strict):
         with app.testing(strict=strict) as recorder:
             note.send()
             recorder.drain()
-    assert uids[0] == uids[1] != uids[2] == uids[3]
+    assert (len(uids), len(set(uids)), last) == (10, 2, [5, 5])
 
 
 @pytest.mark.parametrize("in_loop", [False, True])

@@ -72,9 +72,12 @@ class Connection:
     async def is_native_port(cls, waiter: Waiter, manager: Manager) -> bool:
         """Baton's other ports hang up on HTTP, like a proxy whose manager is down. But they answer a frame of a wrong version."""
         with suppress(OSError), closing(await cls.open(waiter, replace(manager, tls=False), Settings(""), 0.5)) as connection:
-            await connection._when_ready(connection._socket.send, True, b"BTN\0\r\n\r\n")
-            return await connection._read(4) == b"BTN\1"
+            return await connection.answers_a_frame()
         return False
+
+    async def answers_a_frame(self) -> bool:
+        await self._when_ready(self._socket.send, True, b"BTN\0\r\n\r\n")
+        return await self._read(4) == b"BTN\1"
 
     def close(self) -> None:
         """Sends nothing, so a forked child can close its copy without harm to the parent."""
