@@ -1,4 +1,5 @@
 // An app's handlers: finds the handler for a claim, and calls it with a job, inside the hooks.
+import { AsyncResource } from "node:async_hooks";
 import { inspect } from "node:util";
 import { Definitions } from "./definitions.js";
 import { Job } from "./job.js";
@@ -94,7 +95,8 @@ export class Handlers implements Runner {
     }
     if (attempt.lost && attempt.stopped) {
       const { reason } = attempt.signal;
-      error = error === reason ? reason : Object.assign(new TimeoutError(reason.message), { cause: error });
+      // What the handler has thrown instead may be a fault of its `finally`.
+      error = error && error !== reason ? Object.assign(new reason.constructor(reason.message), { cause: error }) : reason;
       ending = attempt.stopped;
     }
     if (ending.op === "fail" && (attempt.stopped || !attempt.lost))
@@ -118,6 +120,7 @@ export class Handlers implements Runner {
     warnOfLargeIntegers(claim.payload, `the input of ${describe(claim)}`, this.log.warn);
     let suspension: Ending | undefined;
     const call = async () => {
+      attempt.scope = new AsyncResource("BatonHandler");
       if (!isRecord(job.input)) throw new GiveUp("the payload is not a JSON object");
       const input = served.schema ? await validate(served.schema, job.input, (reason) => new GiveUp(reason)) : job.input;
       const outcome = await attempt.call(async () => {
@@ -137,7 +140,9 @@ export class Handlers implements Runner {
   }
 
   async report(attempt: Attempt, ending: Ending, error: unknown, job?: Job): Promise<void> {
-    if (ending.op === "fail") attempt.reported ??= this.#report(attempt, ending, error, job ?? this.#prepare(attempt).job);
+    if (ending.op !== "fail") return;
+    const report = () => this.#report(attempt, ending, error, job ?? this.#prepare(attempt).job);
+    attempt.reported ??= attempt.scope?.runInAsyncScope(report) ?? report();
     await attempt.reported;
   }
 
@@ -146,7 +151,8 @@ export class Handlers implements Runner {
       const stored = this.log.error(text, thrown, !attempt.inWorker);
       if (stored) attempt.log(stored, "stderr");
     };
-    log(`${describe(attempt.claim)} failed: ${reason.slice(0, 500)}`, error);
+    const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";
+    log(`${describe(attempt.claim)} failed${when}: ${reason.slice(0, 500)}`, error);
     if (this.lastFailureHooks.length === 0 || !(dead || (await this.#isLast(attempt)))) return;
     for (const hook of this.lastFailureHooks) {
       try {

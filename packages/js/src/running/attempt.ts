@@ -38,6 +38,8 @@ export class Attempt {
   readonly sends: HandlerSends;
   /** How the attempt ends whatever its handler does, once it was stopped at its time limit or at the end of a drain. */
   stopped: Ending | undefined;
+  /** What the hooks have put into storages for the handler, such as Sentry's scope. A failure is reported in it. */
+  scope: AsyncResource | undefined;
   /** Resolves when the attempt's failure has been reported. */
   reported: Promise<void> | undefined;
   /** The task's counts before this attempt. A saved step resets them. */

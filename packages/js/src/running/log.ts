@@ -10,7 +10,7 @@ export const ERROR_LENGTH_MAX = 65536;
 /** The console, or a logger of pino, winston or NestJS. Any other gets a message, and for an error then the Error. */
 export interface Logger {
   warn(message: string): unknown;
-  error(message: string, error?: never): unknown;
+  error(message: string, error: Error): unknown;
 }
 
 export interface LogOptions {
@@ -68,7 +68,7 @@ function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: s
   if (logger === console) {
     // The console would print all fields of the error itself. Sentry's integration for the console needs an Error.
     const copy = Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack: error.stack });
-    return [message.replaceAll("%", "%%"), Object.defineProperty(copy, inspect.custom, { value: () => trace })];
+    return [message.replaceAll("%", "%%"), Object.defineProperty(copy, inspect.custom, { value: () => `\n${trace}` })];
   }
   if ("transports" in logger) return [{ message, stack: trace }]; // winston
   if ("child" in logger) return [{ err: error }, message]; // pino and bunyan
@@ -79,10 +79,14 @@ function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: s
 export function stacksOf(thrown: unknown): string {
   const found = new Set([thrown]);
   const stacks: string[] = [];
-  for (const error of found) {
-    const { stack, message, cause, errors } = Object(error);
-    stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
-    for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
+  try {
+    for (const error of found) {
+      const { stack, message, cause, errors } = Object(error);
+      stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
+      for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
+    }
+  } catch {
+    stacks.push("a value that cannot be read");
   }
   return stacks.join("\nCaused by: ").slice(0, ERROR_LENGTH_MAX);
 }

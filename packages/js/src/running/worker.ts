@@ -199,8 +199,8 @@ export class Worker {
   }
 }
 
-function addressOf(text: string): { host: string; port: number } {
-  const [, host, port] = /^\[?(.+?)\]?:(\d{1,5})$/.exec(text) ?? [];
-  if (host && Number(port) < 65536) return { host, port: Number(port) };
+function addressOf(text: string): KeeperData["health"] {
+  const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
+  if (Number(port) < 65536) return { host: host || undefined, port: Number(port) };
   throw invalid(`health must be HOST:PORT, such as "0.0.0.0:8081", not ${JSON.stringify(text)}`);
 }

@@ -16,7 +16,7 @@ export interface KeeperData {
   concurrency: number;
   claimant: Claimant;
   grace: number;
-  health: { host: string; port: number } | undefined;
+  health: { host: string | undefined; port: number } | undefined;
   /** The certificate authorities that the application's thread trusts. */
   authorities: string[] | undefined;
 }
