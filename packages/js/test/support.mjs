@@ -1,5 +1,6 @@
 // What the tests share: running programs that use the package, and the README's code.
 import { execFile } from "node:child_process";
+import { EventEmitter } from "node:events";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -20,6 +21,14 @@ export function program(source, url, type = "module") {
   const running = node([`--input-type=${type}`], { BATON_URL: url });
   running.child.stdin.end(source);
   return running;
+}
+
+/** A logger that keeps what it gets. It emits "error logged" and "warning". */
+export function newLogger() {
+  const logger = Object.assign(new EventEmitter(), { errors: [], warnings: [] });
+  logger.error = (message, error) => logger.errors.push({ message, error }) && logger.emit("error logged");
+  logger.warn = (message) => logger.warnings.push(message) && logger.emit("warning");
+  return logger;
 }
 
 export function readmeCode(language) {

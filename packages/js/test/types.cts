@@ -18,6 +18,48 @@ declare const job: Job;
 job.step("count", async () => 7) satisfies Promise<number>;
 job.gather("both", [tidy.call(), resize.call({ file: "a" })]) satisfies Promise<[number, boolean]>;
 
+// A result has the type in which it comes back through JSON.
+type Same<A, B> = (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;
+declare class Money {
+  cents: number;
+  format(): string;
+}
+interface Tree {
+  planted: Date;
+  note?: string;
+  children: Tree[];
+}
+interface Row {
+  id: number;
+  tags: string[];
+}
+type Anything = null | number | string | Anything[] | { [key: string]: Anything };
+const dated = app.task("dated", () => ({ at: new Date(), price: new Money(), list: [1, undefined] }));
+type Dated = { at: string; price: { cents: number }; list: (number | null)[] };
+const stepped = job.step("dated", async () => [new Date(), undefined] as const);
+const gathered = job.gather("dated", [dated.call(), tidy.call()]);
+const returned = dated.send().then((run) => run.result());
+true satisfies Same<Awaited<typeof returned>, Dated>;
+true satisfies Same<Awaited<typeof stepped>, readonly [string, null]>;
+true satisfies Same<Awaited<typeof gathered>, [Dated, number]>;
+true satisfies Same<baton.Json<string | undefined>, string | null>;
+true satisfies Same<baton.Json<Awaited<ReturnType<() => Promise<void>>>[]>, null[]>;
+true satisfies Same<baton.Json<Tree>["children"][number]["planted"], string>;
+true satisfies Same<baton.Json<Tree>["note"], string | undefined>;
+true satisfies Same<baton.Json<Record<string, Date | null>>, Record<string, string | null>>;
+true satisfies Same<baton.Json<Map<string, number> | bigint>, never>;
+true satisfies Same<baton.Json<{ data: unknown }>, { data: unknown }>;
+true satisfies Same<baton.Json<Anything>, Anything>;
+true satisfies Same<baton.Json<unknown>, unknown>;
+// Types that were true before stay as they are.
+dated satisfies baton.Task<Record<string, never>, { at: Date }>;
+app.run<Row[]>("1").result() satisfies Promise<Row[]>;
+app.run<object>("1").result() satisfies Promise<object>;
+app.run<{ text: string | undefined }>("1").result() satisfies Promise<{ text: string | undefined }>;
+job.step("nothing", async () => {}) satisfies Promise<void>;
+job.step("parsed", () => JSON.parse("7")) satisfies Promise<number>;
+new App({ logger: console, taskLogs: false }).onLastFailure((failed, error) => console.log(failed.uid, failed.input, error));
+
 // @ts-expect-error: only a definition has a schedule.
 tidy.send({}, { cron: "@daily" });
 // @ts-expect-error: a wait may time out.
@@ -47,3 +89,4 @@ export type Values = [baton.Duration, baton.Schema, baton.Transaction, baton.Sta
 export type Running = [baton.Handler<object, unknown>, baton.Hook<Job, unknown>, baton.Job, baton.Worker, baton.WorkOptions];
 export type Topics = [baton.Topic, baton.TopicEvent, baton.PublishOptions, baton.ReadOptions];
 export type Others = [baton.ScheduleOptions, baton.ScheduleChange, baton.WebhookHeaders, baton.Testing, DevCluster];
+export type Application = [baton.Logger, baton.Json<Date>];
