@@ -1,17 +1,17 @@
 """Turns the values that JSON lacks into plain ones. pydantic is recognised by its methods, so the package does not depend on it."""
 
 import dataclasses
-import sys
 from datetime import date, time, timedelta
 from decimal import Decimal
 from enum import Enum
+from importlib import import_module
 from typing import Any
 from uuid import UUID
 
 
 def model_options() -> dict[str, bool]:
     """How a model is read. From 2.11 on, pydantic can find a field by its name even if the field has an alias."""
-    return {"by_name": True} if tuple(map(int, sys.modules["pydantic"].VERSION.split(".")[:2])) >= (2, 11) else {}
+    return {"by_name": True} if tuple(map(int, import_module("pydantic").VERSION.split(".")[:2])) >= (2, 11) else {}
 
 
 def to_plain(value: Any) -> Any:

@@ -7,6 +7,7 @@ from contextlib import suppress
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
+from importlib import import_module
 from types import NoneType, UnionType
 from typing import Annotated, Any, Literal, TypeAlias, TypeVar, Union, get_args, get_origin
 from uuid import UUID
@@ -35,11 +36,9 @@ def reader(what: str, hint: Callable[[], Any]) -> Reader:
 
 
 def can_be_sent(hint: Any) -> bool:
-    kind = get_origin(hint) or hint
-    if kind in (Any, UnionType, object, *_PLAIN, *_SCALARS) or not isinstance(kind, type):
+    if get_origin(hint) or hint in (Any, object, *_PLAIN, *_SCALARS) or not isinstance(hint, type):
         return True
-    return (issubclass(kind, (Enum, dict, list, tuple)) or dataclasses.is_dataclass(kind) or hasattr(kind, "model_validate_json")
-            or kind.__module__ == "collections.abc")
+    return issubclass(hint, (Enum, dict, list, tuple)) or dataclasses.is_dataclass(hint) or hasattr(hint, "__get_pydantic_core_schema__")
 
 
 def _convert(value: Any, hint: Any, exact: bool) -> Any:
@@ -63,8 +62,8 @@ def _convert(value: Any, hint: Any, exact: bool) -> Any:
         return _SCALARS[kind](value)
     if issubclass(kind, Enum):
         return _convert_member(value, kind)
-    if hasattr(kind, "model_validate_json"):
-        return kind.model_validate_json(json.dumps(value), **model_options())
+    if hasattr(kind, "__get_pydantic_core_schema__"):  # A model, or one of pydantic's own types, such as AwareDatetime.
+        return import_module("pydantic").TypeAdapter(kind).validate_json(json.dumps(value), **model_options())
     if dataclasses.is_dataclass(kind) or hasattr(kind, "__required_keys__") or hasattr(kind, "_fields"):
         return _convert_record(value, hint, exact)
     if issubclass(kind, Mapping) and arguments:
