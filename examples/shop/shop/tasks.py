@@ -13,7 +13,7 @@ from baton_client import App, Call, GiveUp, current_job
 from . import db, services
 
 # While Baton refuses tasks or cannot be reached, a send holds up its web request or worker for this long.
-app = App(name="shop", send_timeout=os.environ.get("SHOP_SEND_TIMEOUT", "5s"))
+app = App(name="shop", convert=True, send_timeout=os.environ.get("SHOP_SEND_TIMEOUT", "5s"))
 
 SHIPPING_TIME = timedelta(days=7)
 
