@@ -49,19 +49,15 @@ export class App {
 
   /** Opens nothing: connections are made when they are needed. */
   constructor(options: AppOptions = {}) {
-    const { logger, taskLogs, ...connectOptions } = options;
-    const log = new Log({ logger, taskLogs });
-    this.#broker = this.#rest = new RestBroker(settingsOf(connectOptions), log.warn);
-    this.#handlers = new Handlers(
-      {
-        send: (calls) => this.#send(calls, false),
-        outcome: (id) => this.#broker.info(id, 0),
-        maxTasks: (queue) => this.#broker.maxTasks(queue),
-        queueAttempts: (queue) => this.#queueAttempts(queue),
-        warn: log.warn,
-      },
-      log,
-    );
+    const log = new Log(options);
+    this.#broker = this.#rest = new RestBroker(settingsOf(options), log.warn);
+    this.#handlers = new Handlers(log, {
+      send: (calls) => this.#send(calls, false),
+      outcome: (id) => this.#broker.info(id, 0),
+      maxTasks: (queue) => this.#broker.maxTasks(queue),
+      queueAttempts: (queue) => this.#queueAttempts(queue),
+      warn: log.warn,
+    });
     this.name = options.name;
     this.#schedules = new Schedules(options.name);
   }

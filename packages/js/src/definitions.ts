@@ -2,27 +2,22 @@
 import { invalid } from "./values/errors.js";
 import type { Warn } from "./values/json.js";
 
-/** The frames of this package, and those of the module's loader, which differ between a first and a second load. */
+/** The frames of libraries and of the module's loader, which differ between a first and a second load. */
 const FOREIGN_FRAME = /node:|node_modules|webpack|turbopack/;
 
 type Definition = { source: string; place: string; isRecent: boolean };
 
 export class Definitions {
   readonly #known = new Map<string, Definition>();
-  readonly #warn: Warn;
-
-  constructor(warn: Warn) {
-    this.#warn = warn;
-  }
 
   /** A module defines its tasks without awaiting anything in between, so a definition that comes later is taken for a reload. */
-  add(what: string, handler: unknown): void {
+  add(what: string, handler: unknown, warn: Warn): void {
     const definition = { source: handler ? String(handler) : "", place: placeOfCaller(), isRecent: true };
     const old = this.#known.get(what);
     const differs = old && old.source !== definition.source;
     const isSecond = old?.isRecent && (differs || old.place !== definition.place);
     if (isSecond || (differs && !handler)) throw invalid(`this app already has ${what}`);
-    if (differs) this.#warn(`${what} is defined again, and replaces the earlier one; unless its module was reloaded, rename it`);
+    if (differs) warn(`${what} is defined again, and replaces the earlier one; unless its module was reloaded, rename it`);
     this.#known.set(what, definition);
     void Promise.resolve().then(() => {
       definition.isRecent = false;

@@ -50,25 +50,24 @@ export class Handlers implements Runner {
   readonly workers = new Set<object>();
   readonly #tasks = new Map<string, Served | undefined>();
   readonly #subscribers = new Map<string, Served>();
-  readonly #definitions: Definitions;
+  readonly #definitions = new Definitions();
   readonly #client: AppAccess;
 
-  constructor(client: AppAccess, log: Log) {
+  constructor(log: Log, client: AppAccess) {
     this.#client = client;
-    this.#definitions = new Definitions(log.warn);
     this.log = log;
   }
 
   addTask(task: Definition, handler?: Served["handler"]): void {
     if (typeof task.name !== "string" || !task.name) throw invalid("a task needs a name");
-    this.#definitions.add(`a task named ${inspect(task.name)}`, handler);
+    this.#definitions.add(`a task named ${inspect(task.name)}`, handler, this.log.warn);
     this.#tasks.set(task.name, handler && { ...task, handler });
     if (handler) this.#addQueue(task.queue);
   }
 
   addSubscriber(subscriber: Served): void {
     const what = `a handler of topic ${subscriber.name} for queue ${subscriber.queue}`;
-    this.#definitions.add(what, subscriber.handler);
+    this.#definitions.add(what, subscriber.handler, this.log.warn);
     this.#subscribers.set(what, subscriber);
     this.#addQueue(subscriber.queue);
   }
@@ -148,7 +147,7 @@ export class Handlers implements Runner {
 
   async #report(attempt: Attempt, { reason, dead }: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
     const log = (text: string, thrown: unknown) => {
-      const stored = this.log.error(text, thrown, !attempt.inWorker);
+      const stored = this.log.error(text, thrown, !attempt.host.isWorker);
       if (stored) attempt.log(stored, "stderr");
     };
     const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";

@@ -12,7 +12,6 @@ export type HandlerOutcome = { value: unknown } | { error: unknown };
 /** What starts attempts: a worker, or `app.testing()`. It answers each checkpoint with `attempt.saved()`, in their order. */
 export interface Host {
   update(attempt: Attempt, update: Update): void;
-  /** It is true for a worker. */
   readonly isWorker?: boolean;
   /** Takes in the news of lost claims without waiting for the event loop. */
   refresh?(): void;
@@ -35,6 +34,7 @@ export interface Runner {
 
 export class Attempt {
   readonly claim: Claim;
+  readonly host: Host;
   readonly sends: HandlerSends;
   /** How the attempt ends whatever its handler does, once it was stopped at its time limit or at the end of a drain. */
   stopped: Ending | undefined;
@@ -44,7 +44,6 @@ export class Attempt {
   reported: Promise<void> | undefined;
   /** The task's counts before this attempt. A saved step resets them. */
   counts: { failures: number; expiries?: number };
-  readonly #host: Host;
   readonly #saves: ((error?: BatonError) => void)[] = [];
   #abort: AbortController | undefined;
   #context: Context | undefined;
@@ -56,11 +55,7 @@ export class Attempt {
     this.claim = claim;
     this.sends = new HandlerSends(claim);
     this.counts = claim;
-    this.#host = host;
-  }
-
-  get inWorker(): boolean {
-    return this.#host.isWorker ?? false;
+    this.host = host;
   }
 
   /** Unlike `lost`, this stays as it is during the grace period after a stop. */
@@ -69,7 +64,7 @@ export class Attempt {
   }
 
   get lost(): boolean {
-    this.#host.refresh?.();
+    this.host.refresh?.();
     return this.#abort?.signal.aborted ?? false;
   }
 
@@ -110,7 +105,7 @@ export class Attempt {
   }
 
   update(update: Update): void {
-    if (!this.#ended) this.#host.update(this, update);
+    if (!this.#ended) this.host.update(this, update);
   }
 
   log(line: string, stream?: "stderr"): void {

@@ -11,13 +11,11 @@ const copiers = shared("copiers", () => new WeakMap<object, boolean>());
 /** The jobs of the apps that have `taskLogs: false`. */
 export const unlogged = shared("unlogged", () => new WeakSet<object>());
 
-/** The second pattern is for Deno, whose console is written in JavaScript. A bound function has another name. */
+/** `#printFunc` and `callConsole` belong to Deno's console. A function that an application has bound looks native, but has another name. */
 export function isOriginal(method: Method): boolean {
   const print = console[method];
-  return (
-    copiers.get(print) ??
-    (/^(\w+|bound callConsole)$/.test(print.name) && /\{\s*\[native code\]\s*\}$|this\.#printFunc/.test(String(print)))
-  );
+  const isNative = /\{\s*\[native code\]\s*\}$|this\.#printFunc/.test(String(print));
+  return copiers.get(print) ?? (isNative && /^(\w+|bound callConsole)$/.test(print.name));
 }
 
 /** Calls `print`, and returns what that writes to the standard output and error before it returns, without the last newline. */

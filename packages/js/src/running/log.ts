@@ -35,9 +35,7 @@ export class Log {
     this.taskLogs = taskLogs ?? true;
   }
 
-  readonly warn = (text: string): void => {
-    inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
-  };
+  readonly warn = (text: string): void => inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
 
   /**
    * Returns the text for the task's log, which has passed the application's levels and masking.
@@ -46,9 +44,8 @@ export class Log {
   error(text: string, thrown: unknown, ifAsked = false): string {
     const trace = stacksOf(thrown);
     if (ifAsked && !this.#given) return this.taskLogs ? trace : "";
-    const output = outputOf(() =>
-      this.#write((logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace))),
-    );
+    const write = (logger: Logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace));
+    const output = outputOf(() => this.#write(write));
     if (!this.taskLogs) return "";
     return (this.#given ?? console) === console && isOriginal("error") ? trace : output.slice(0, ERROR_LENGTH_MAX);
   }

@@ -132,8 +132,7 @@ export class Worker {
     this.#refresh();
     for (const attempt of this.#attempts.values()) attempt.lose(new ClaimLost("the worker has stopped"));
     // A hook of onLastFailure that hangs must not keep the worker from stopping.
-    const late = sleep(1000 * workerData.grace, undefined, { ref: false });
-    await Promise.race([Promise.all(this.#reports), late]);
+    await Promise.race([Promise.all(this.#reports), sleep(1000 * workerData.grace, undefined, { ref: false })]);
   }
 
   #refresh(): void {
@@ -154,8 +153,7 @@ export class Worker {
     } else if (message.kind === "warning") {
       this.#handlers.log.warn(message.text);
     } else if (message.kind === "refused") {
-      const attempt = new Attempt(message.claim, this.#host);
-      this.#report(attempt, message.ending, new Error(message.ending.reason));
+      this.#report(new Attempt(message.claim, this.#host), message.ending, new Error(message.ending.reason));
     } else if (message.kind === "interrupt") {
       this.#attempts.get(message.key)?.stop(errorOf(message.problem), message.ending);
     } else if (message.kind === "stopped") {

@@ -1,15 +1,11 @@
 // What becomes of a value on its way through JSON.
 type Plain = null | boolean | number | string | readonly Plain[] | { readonly [key: string]: Plain };
+type Nothing = ReturnType<() => void>;
 type Method = (...values: never[]) => unknown;
 type Refused = bigint | symbol | Method | ReadonlyMap<unknown, unknown> | ReadonlySet<unknown> | PromiseLike<unknown>;
 /** A field that is undefined is left out, so it still reads as undefined. */
 type Field<Value> = Value extends undefined ? undefined : Converted<Value>;
-type FieldName<Value, Name extends keyof Value> = Name extends symbol
-  ? never
-  : [Value[Name]] extends [Method]
-    ? KeptIfAny<Value[Name], Name>
-    : Name;
-type KeptIfAny<Value, Name> = unknown extends Value ? Name : never;
+type FieldName<Name, Value> = unknown extends Value ? Name : [Value] extends [Method] ? never : Exclude<Name, symbol>;
 
 type Converted<Value> = unknown extends Value
   ? Value
@@ -25,9 +21,7 @@ type Converted<Value> = unknown extends Value
             ? { [Index in keyof Value]: Converted<Value[Index]> }
             : keyof Value extends never
               ? Value
-              : { [Name in keyof Value as FieldName<Value, Name>]: Field<Value[Name]> };
-
-type Nothing = ReturnType<() => void>;
+              : { [Name in keyof Value as FieldName<Name, Value[Name]>]: Field<Value[Name]> };
 
 /**
  * The type in which a result comes back: a Date is a string, undefined is null, and an instance has lost its methods.

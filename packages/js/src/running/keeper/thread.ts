@@ -92,12 +92,11 @@ class Keeper {
   }
 
   #tellHealth(response: ServerResponse): void {
-    const problems = [
+    const problem = [
       !this.#reachesCluster && "the worker does not reach the cluster",
       this.#drainUntil !== undefined && "the worker is stopping",
       this.#missed !== undefined && "the event loop is blocked",
-    ];
-    const problem = problems.find(Boolean);
+    ].find(Boolean);
     response.writeHead(problem ? 503 : 200, { "Content-Type": "text/plain" }).end(`${problem ?? "ok"}\n`);
   }
 
@@ -319,7 +318,9 @@ class Keeper {
     const time = now();
     const due = [...this.#held].filter((held) => time >= held.checkAt);
     if (due.length === 0) return;
-    const operations = due.map((held) => encode(held, time >= held.heartbeatAt ? this.#heartbeatOf(held.claim) : { op: "check" }));
+    const grace = this.#data.grace + LAST_REPORTS; // The claim outlasts the grace period by the time that its ending may take.
+    const heartbeat = ({ maxGrace }: Claim): Renewal => ({ op: "heartbeat", grace: maxGrace && Math.min(grace, maxGrace) });
+    const operations = due.map((held) => encode(held, time >= held.heartbeatAt ? heartbeat(held.claim) : { op: "check" }));
     for (const held of due) held.checkAt = time + CHECK_INTERVAL;
     // If the answer is late, the next renewal goes to another manager. This one stays open, since its manager may only be slow.
     const manager = this.#cluster.current;
@@ -332,11 +333,6 @@ class Keeper {
       else if (!result || result.error) held.checkAt = 0;
       else if (time >= held.heartbeatAt) held.heartbeatAt = time + held.claim.lease / 3 - TICK;
     });
-  }
-
-  /** The claim outlasts the grace period by the time that its ending may take. */
-  #heartbeatOf({ maxGrace }: Claim): Renewal {
-    return { op: "heartbeat", grace: maxGrace && Math.min(this.#data.grace + LAST_REPORTS, maxGrace) };
   }
 
   /** Only a claim's first ending counts. `interruption` tells a handler that still runs why its claim has ended. */
