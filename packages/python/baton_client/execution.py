@@ -58,7 +58,7 @@ class WorkerExecution(Execution):
         if failure.traceback:
             error.add_note(failure.traceback.rstrip())
         running_job.set(job := Job(self, handler or Handler(lambda claim: None, self.claim.queue, False, False)))
-        self.log_failure(failure.reason, error)
+        self.log_failure(failure.attempt, failure.reason, error)
         if failure.is_last:
             self.call_last_failure_hooks(job, error)
 

@@ -56,7 +56,7 @@ class Runner:
         """Returns when the supervisor hangs up."""
         handlers = {name: HandlerInfo(handler.queue, handler.is_async, handler.defaults) for name, handler in self._app.handlers.items()}
         self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings))
-        with self._work.makefile("rb") as lines, closing(self._asyncio), suppress(ConnectionError):
+        with self._work.makefile("rb") as lines, closing(self._asyncio):
             messages = map(from_line, lines)
             if not isinstance(begin := next(messages, None), Begin):
                 return
@@ -87,7 +87,7 @@ class Runner:
     def _serve_alone(self, tasks: Iterator[Message]) -> None:
         threading.Thread(target=self._listen, daemon=True).start()
         restore_signals = save_signals()
-        with selectors.DefaultSelector() as next_task:
+        with selectors.DefaultSelector() as next_task, suppress(ConnectionError):
             next_task.register(self._work, selectors.EVENT_READ)
             while True:
                 while not next_task.select(1):  # Linux would wake a blocked read at each report, and Windows would hold Ctrl-C back.

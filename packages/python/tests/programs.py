@@ -5,7 +5,7 @@ import json
 import textwrap
 from pathlib import Path
 
-from support import wait_for
+from support import PATIENCE, raises, wait_for
 
 HEAD = '''
 import asyncio, contextvars, json, logging, os, signal, subprocess, sys, threading, time
@@ -60,6 +60,17 @@ class Program:
     def await_notes(self, kind, count=1):
         wait_for(lambda: len(self.notes(kind)) >= count)
         return self.notes(kind)
+
+
+def fails(run, reason):
+    with raises("task_failed", reason):
+        run.wait(PATIENCE)
+    return run.info()
+
+
+def stop(worker):
+    worker.terminate()
+    assert worker.wait(PATIENCE) == 0
 
 
 def has_ended(pid):

@@ -1,14 +1,16 @@
 """What the application learns about failures through its logging and hooks, and what the cluster stores of them."""
 
+import contextvars
 import importlib
 import json
 import sys
+from unittest import mock
 
 import pytest
 
 from baton_client import App, GiveUp, Postpone, current_job
-from programs import TRACKER
-from support import PATIENCE, raises
+from programs import TRACKER, fails, stop
+from support import PATIENCE
 
 slow = pytest.mark.slow
 LAST_FAILURE = '''
@@ -20,17 +22,6 @@ LAST_FAILURE = '''
     async def bury(job, error):
         note("last", job.name, job.arguments, job.attempt, type(error).__name__, str(error))
 '''
-
-
-def fails(run, reason):
-    with raises("task_failed", reason):
-        run.wait(PATIENCE)
-    return run.info()
-
-
-def stop(worker):
-    worker.terminate()
-    assert worker.wait(PATIENCE) == 0
 
 
 @slow
@@ -95,6 +86,21 @@ def test_after_a_crash_or_a_time_limit_the_next_process_logs_the_cause_and_calls
     assert [(message.split()[1], message.partition(": ")[2]) for message, _ in errors] == [
         ("crash", crashed), ("crash", crashed), ("overrun", "timeout after 0.5 s")]
     assert "time.sleep(999)" in errors[2][1]
+
+
+@slow
+def test_after_a_worker_is_killed_the_next_worker_logs_that_once(program):
+    program.write(TRACKER, "task(name='wait')(lambda: (note('waiting'), wait_until('go'), 1 / (current_job().attempt - 2)))")
+    first, run = program.work("--lease=3s"), program.send("wait", attempts=2)
+    program.await_notes("waiting")
+    first.kill()
+    second = program.work()
+    program.await_notes("waiting", 2)
+    (program.folder / "go").touch()
+    run.wait(PATIENCE)
+    stop(second)
+    interrupted, failed = [message for message, _ in program.notes("error")]
+    assert interrupted.startswith(f"task wait (id {run.id}) has failed in attempt 1: its worker was killed") and "Zero" in failed
 
 
 @slow
@@ -245,6 +251,23 @@ def test_under_testing_hooks_see_arguments_result_and_the_last_failure(app, reco
     recorder.drain()
     assert seen == [({"number": 4}, 8), ({"number": -1}, "negative")]
     assert [(record.levelname, record.exc_info[0]) for record in caplog.records] == [("ERROR", GiveUp)]
+
+
+def test_the_error_is_logged_with_the_context_variables_that_the_hooks_had_set(app, recorder, caplog):
+    tenant = contextvars.ContextVar("tenant", default=None)
+
+    @app.around_run
+    def scope(job):
+        token = tenant.set("acme")
+        try:
+            yield
+        finally:
+            tenant.reset(token)
+
+    with caplog.at_level("ERROR"), mock.patch.object(caplog.handler, "filters", [lambda record: tenant.get() == "acme"]):
+        app.task(name="divide", attempts=1)(lambda: 1 / 0).send()
+        recorder.drain()
+    assert len(caplog.records) == 1
 
 
 def test_a_reloaded_module_does_not_add_its_hooks_twice(tmp_path, monkeypatch):

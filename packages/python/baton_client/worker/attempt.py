@@ -104,7 +104,7 @@ class Attempt:
             ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
         if not is_logged:
             is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
-            self.on_notice(self.notice(Failure(ending["reason"], self.traceback, is_last)))
+            self.on_notice(self.notice(Failure(ending["reason"], self.traceback, is_last, self.claim.attempt)))
 
     def notice(self, failure: Failure) -> "Attempt":
         """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""

@@ -1,11 +1,11 @@
 """`--health`: answers each HTTP request with the state of the worker."""
 
 import asyncio
+import sys
 from collections.abc import Callable
 from contextlib import closing, suppress
 
 from ..errors import invalid
-from ..values import logger
 
 
 async def serve_health(address: str, find_problem: Callable[[], str]) -> asyncio.Server:
@@ -20,5 +20,5 @@ async def serve_health(address: str, find_problem: Callable[[], str]) -> asyncio
         server = await asyncio.start_server(answer, host.strip("[]") or None, int(port if colon else ""))
     except (OSError, ValueError, OverflowError) as error:
         raise invalid(f"--health needs a free HOST:PORT, and cannot use {address!r}: {error}") from None
-    logger.info("the health check is at http://%s:%d/", host or "localhost", server.sockets[0].getsockname()[1])
+    print(f"the health check is at http://{host or 'localhost'}:{server.sockets[0].getsockname()[1]}/", file=sys.stderr)
     return server

@@ -38,6 +38,7 @@ class Failure(NamedTuple):
     reason: str
     traceback: str
     is_last: bool
+    attempt: int
 
 
 class Assign(NamedTuple):

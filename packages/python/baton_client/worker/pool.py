@@ -164,7 +164,8 @@ class RunnerPool:
             self.app, all_async = app, all(handler.is_async for handler in app.handlers.values())
             self.shares = {name: self._flags.threads or (all_async if self._flags.single_process else handler.is_async)
                            for name, handler in app.handlers.items()}
-            process.shared = any(self.shares.values())
+            queues = self._flags.queue
+            process.shared = any(self.shares[name] for name, handler in app.handlers.items() if not queues or handler.queue in queues)
             self._wanted_shared, self._wanted_single = process.shared, int(not process.shared)
         if any(app.handlers.get(name) != handler for name, handler in self.app.handlers.items()):
             self.failure = "tasks of the app were removed or redefined since this worker has started: restart it"

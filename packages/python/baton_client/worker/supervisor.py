@@ -20,7 +20,7 @@ from ..values import logger
 from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, Attempt, Log
 from .health import serve_health
-from .messages import Assign, Blocked, Lost, Message, Ready, Report, Save, Saved, Started
+from .messages import Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import RunnerPool
 from .process import ChildProcess, Process
 from .session import Session
@@ -32,6 +32,7 @@ _PREFETCH_SPAN = 0.1  # As many tasks are claimed ahead as were finished in this
 _WAIT_MAX = 0.3  # For a slot. It is well within the second that the cluster adds to a time limit.
 _START_WAIT_MAX, _START_WAIT_SHARE = 10, 0.01  # For a process that is starting. The wait is a part of the time limit.
 _DAY = 86400
+_INTERRUPTED = "its worker was killed, or has lost the cluster for longer than the lease"
 
 
 def unknown_type_ending(claim: Claim, now: float, log: Log) -> Operation:
@@ -63,6 +64,7 @@ class Supervisor:
         self._running: dict[str, Attempt] = {}  # By token. A handler keeps its slot until it returns, even if its claim is lost.
         self._waiting: deque[Attempt] = deque()
         self._finished_at: deque[float] = deque(maxlen=flags.prefetch)
+        self._interruptions: deque[tuple[str, int]] = deque(maxlen=CLAIMS_MAX)  # Those that were logged.
         self._serving = self._stopping = False
         self._drain_until = math.inf
 
@@ -188,6 +190,9 @@ class Supervisor:
                 attempt.adopt(defaults)
                 if attempt.claim.expiries >= attempt.defaults.get("maxExpiries", math.inf):
                     return self._end(attempt, {"op": "fail", "reason": "too many attempts were interrupted", "dead": True})
+            if attempt.claim.expiries and (key := (attempt.id, attempt.claim.expiries)) not in self._interruptions:
+                self._interruptions.append(key)
+                self._waiting.append(attempt.notice(Failure(_INTERRUPTED, "", False, attempt.claim.attempt - 1)))
             self._waiting.append(attempt)
             self._start_waiting()
         else:

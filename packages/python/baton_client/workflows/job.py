@@ -12,7 +12,7 @@ import threading
 import traceback
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
 from contextlib import contextmanager
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from datetime import datetime
 from typing import Any, Protocol, cast, overload
 
@@ -222,7 +222,7 @@ class Execution(Context):
         job = Job(self, handler)
         outer_job, outer_context = running_job.set(job), running_context.set(self)
         outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
-        waiter = ASYNC if handler.is_async else BLOCKING
+        waiter, inside = ASYNC if handler.is_async else BLOCKING, None
         try:
             with self._app.run_hooks.around(job):
                 try:
@@ -233,6 +233,7 @@ class Execution(Context):
                         if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
                             value = await value if handler.is_async else asyncio.run(value)
                 except BaseException as failure:
+                    inside = copy_context()  # The log record gets what the hooks have set, such as Sentry's scope or a trace.
                     suspension = await self.workflow.finish(waiter, failure) if self.workflow else None
                     if suspension and not self.stopped:
                         return suspension
@@ -253,32 +254,26 @@ class Execution(Context):
                 return {"op": "fail", "reason": text, "cutOff": True}
             if isinstance(raised, self.passed_on):
                 raise
-            return await self._fail(handler, job, raised)
+            ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
+            if not self.is_failure_logged and not (self.lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
+                (copy_context() if inside is None else inside).run(self.log_failure, job.attempt, ending["reason"], raised)
+            is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
+            if is_last and self._app.last_failure_hooks and not self.lost:
+                if handler.is_async:  # A plain hook may block, or use Django's ORM.
+                    await asyncio.to_thread(self.call_last_failure_hooks, job, raised)
+                else:
+                    self.call_last_failure_hooks(job, raised)
+            return ending
         finally:
             running_job.reset(outer_job)
             running_context.reset(outer_context)
             handler_sends.reset(outer_sends)
 
-    async def _fail(self, handler: Handler, job: Job, raised: BaseException) -> Operation:
-        error = decisive(raised)
-        ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
-        if not self.is_failure_logged and not (self.lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
-            self.log_failure(ending["reason"], raised)
-        is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
-        if is_last and self._app.last_failure_hooks and not self.lost:
-            if handler.is_async:  # A plain hook may block, or use Django's ORM.
-                await asyncio.to_thread(self.call_last_failure_hooks, job, raised)
-            else:
-                self.call_last_failure_hooks(job, raised)
-        return ending
-
-    def log_failure(self, reason: str, error: BaseException) -> None:
-        claim, outer = self.claim, running_context.set(None)  # The task's log already has the traceback.
-        try:
-            logger.error("task %s (id %s) has failed in attempt %d: %s", claim.task_type or claim.task_name, claim.task_id, claim.attempt,
-                         reason, exc_info=error)
-        finally:
-            running_context.reset(outer)
+    def log_failure(self, attempt: int, reason: str, error: BaseException) -> None:
+        """Call it in a context of its own."""
+        running_context.set(None)  # The task's log already has the traceback.
+        logger.error("task %s (id %s) has failed in attempt %d: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
+                     attempt, reason, exc_info=error)
 
     def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
         for hook in self._app.last_failure_hooks:
