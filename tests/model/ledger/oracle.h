@@ -90,7 +90,7 @@ enum class Mistake {
   kBearersTakeAll,     // a bearer session may act on ordinary sessions' claims
   kBearerGivesBack,    // a bearer's attach returns its claims
   kStartsAgain,        // every renewal is a start
-  kNoGrace,            // the grace of a renewal is ignored
+  kEndsAtLimit,        // the grace of a renewal is ignored
   kNoTotalAttempts,    // max_total_attempts is ignored
   kFeedsOverloaded,    // overloaded and draining agents get tasks
   kKeepsNoSlot,        // the target of a migration is filled up with other tasks

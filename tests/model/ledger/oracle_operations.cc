@@ -156,7 +156,7 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
     case OperationKind::kRenew:
       start(task, id);
       extend(task, std::min(now + task.lease, attempt_end(task)));
-      if (since(Rules::k8) && now + task.lease >= attempt_end(task) && !has(Mistake::kNoGrace))
+      if (since(Rules::k8) && now + task.lease >= attempt_end(task) && !has(Mistake::kEndsAtLimit))
         extend(task, attempt_end(task) + op.grace.count());
       break;
     case OperationKind::kSave:

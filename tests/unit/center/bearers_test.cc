@@ -47,11 +47,11 @@ struct Doors : LedgerDriver {
 }  // namespace
 
 TEST_CASE("from level 8, renewals keep a claim for their grace after its limit, and no longer") {
-  const auto [rules, lasts] = GENERATE(table<Rules, Millis>({{Rules::k7, 2s}, {Rules::k8, 12s}}));
+  const auto [rules, lasts] = GENERATE(table<Rules, Millis>({{Rules::k7, 3s}, {Rules::k8, 13s}}));
   const bool is_total = GENERATE(false, true);
   const bool goes_on_renewing = GENERATE(false, true);
   Doors w(rules);
-  w.add(w.m, is_total ? TaskOptions{.total_timeout = 2s} : TaskOptions{.attempt_timeout = 2s});
+  w.add(w.m, is_total ? TaskOptions{.total_timeout = 3s} : TaskOptions{.attempt_timeout = 3s});
   const Grant grant = w.claim();
   const auto renew = [&] {
     Operation said = Doors::operation(++w.seq, OperationKind::kRenew, grant);

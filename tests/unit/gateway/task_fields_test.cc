@@ -24,6 +24,8 @@ Json expected_schema(const TaskOption& option) {
   };
   if (option.is(&TaskOptions::headers)) return reference("TextHeaders");
   if (option.is(&TaskOptions::on_failed)) return reference("Policy");
+  if (option.is(&TaskOptions::uid))
+    return {{"type", "string"}, {"pattern", "^[A-Za-z0-9-]{1," + std::to_string(type.max) + "}$"}};
   if (option.is(&TaskOptions::latest))
     return expected_schema(kTaskOptionOf<&TaskOptions::order_key>);
   switch (type.kind) {

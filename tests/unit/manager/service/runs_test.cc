@@ -113,7 +113,7 @@ TEST_CASE("runs have these bytes on the wire", "[runs]") {
                             {{1, fresh_grant(2)}, tasks[1].value()}};
   TasksFrame frame(outbox, 100);
   for (const Parcel& parcel : parcels) REQUIRE(frame.add(parcel));
-  frame.send();
+  frame.send(/*uid_base=*/0);
   CHECK(hex(outbox.sent.at(0).metadata) ==
         "080112220801100119010000000050000021e903000000000000280130b0ea01680272020102");
   CHECK(outbox.sent[0].payload == "abc");
@@ -140,7 +140,7 @@ TEST_CASE("a run of deliveries ends where the options that a consumer sees chang
   TasksFrame frame(outbox, 14);
   for (const Parcel& parcel : parcels) REQUIRE(frame.add(parcel));
   CHECK_FALSE(frame.add(parcels[0]));
-  frame.send();
+  frame.send(/*uid_base=*/0);
   const v1::Tasks sent = outbox.messages<v1::Tasks>().at(0);
   REQUIRE(sent.delivery_size() == (outbox.runs ? 2 : 3));
   CHECK(sent.delivery(0).count() == (outbox.runs ? 2 : 0));
