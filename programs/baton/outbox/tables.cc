@@ -177,6 +177,7 @@ Result<TaskOptions> options_of_row(std::string key, const std::string& json) {
   http::Fields fields(std::move(members));
   TaskOptions options = http::read_task_options(fields);
   fields.require(!options.parent, "a task from the outbox cannot have a parent");
+  fields.require(options.uid.empty(), "the cluster gives a task from the outbox its uid");
   BATON_RETURN_IF_ERROR(fields.check());
   return options;
 }
