@@ -157,7 +157,7 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
       start(task, id);
       extend(task, std::min(now + task.lease, attempt_end(task)));
       if (since(Rules::k8) && now + task.lease >= attempt_end(task) && !has(Mistake::kEndsAtLimit))
-        extend(task, attempt_end(task) + op.grace.count());
+        task.deadline = std::max(task.deadline, attempt_end(task) + op.grace.count() + 1000);
       break;
     case OperationKind::kSave:
       start(task, id);
