@@ -8,6 +8,7 @@ import sys
 import threading
 from collections.abc import Callable
 from contextlib import suppress
+from importlib import import_module
 from pathlib import Path
 
 ATOMIC_WRITE = 4096  # A socket takes this many bytes as a whole or not at all.
@@ -45,7 +46,8 @@ def save_signals() -> Callable[[], None]:
     """Returns a function that restores the present handlers and mask, and cancels the timers and signals that came since."""
     if not _HAS_MASKS:
         return lambda: None
-    handlers = {number: handler for number in signal.Signals if (handler := signal.getsignal(number)) is not None}
+    raw = import_module("_signal")  # The module `signal` makes an enum of each answer, which takes longer than a short task.
+    handlers = {number: handler for number in signal.Signals if (handler := raw.getsignal(number)) is not None}
     timers = [timer for timer in (signal.ITIMER_REAL, signal.ITIMER_VIRTUAL, signal.ITIMER_PROF) if not signal.getitimer(timer)[1]]
     mask = signal.pthread_sigmask(signal.SIG_BLOCK, ())
 
@@ -55,8 +57,8 @@ def save_signals() -> Callable[[], None]:
         for pending in signal.sigpending() - mask:
             signal.signal(pending, signal.signal(pending, signal.SIG_IGN))
         for number, handler in handlers.items():
-            if signal.getsignal(number) is not handler:
-                signal.signal(number, handler)
+            if raw.getsignal(number) is not handler:
+                raw.signal(number, handler)
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
     return restore
 
