@@ -14,6 +14,15 @@ def model_options() -> dict[str, bool]:
     return {"by_name": True} if tuple(map(int, import_module("pydantic").VERSION.split(".")[:2])) >= (2, 11) else {}
 
 
+def _fields_of_model(model: Any) -> Any:
+    """A field that is None because it was not set is left out. Else an update with `exclude_unset` would erase its stored value."""
+    unset = {name for name in type(model).model_fields.keys() - model.model_fields_set if getattr(model, name) is None}
+    fields = model.model_dump(mode="json", round_trip=True, by_alias=not model_options(), exclude=unset or None)
+    if "**********" in str(fields) and "'**********')" in str(model.model_dump()):
+        raise TypeError(f"{type(model).__name__} has a secret field, which pydantic would write as asterisks")
+    return fields
+
+
 def to_plain(value: Any) -> Any:
     """Returns a value of any other type as it is, for the encoder to refuse."""
     if isinstance(value, Enum):
@@ -29,10 +38,9 @@ def to_plain(value: Any) -> Any:
     if isinstance(value, timedelta):
         return value.total_seconds()
     if hasattr(type(value), "model_dump"):
-        fields = value.model_dump(mode="json", round_trip=True, by_alias=None if model_options() else True)
-        if "**********" in str(fields) and "'**********')" in repr(value):
-            raise TypeError(f"{type(value).__name__} has a secret field, which pydantic would write as asterisks")
-        return fields
+        return _fields_of_model(value)
+    if hasattr(type(value), "__baton_json__"):
+        return value.__baton_json__()
     if dataclasses.is_dataclass(type(value)):
         return {field.name: to_plain(getattr(value, field.name)) for field in dataclasses.fields(value)}
     return value

@@ -38,7 +38,8 @@ def reader(what: str, hint: Callable[[], Any]) -> Reader:
 def can_be_sent(hint: Any) -> bool:
     if get_origin(hint) or hint in (Any, object, *_PLAIN, *_SCALARS) or not isinstance(hint, type):
         return True
-    return issubclass(hint, (Enum, dict, list, tuple)) or dataclasses.is_dataclass(hint) or hasattr(hint, "__get_pydantic_core_schema__")
+    return (issubclass(hint, (Enum, str, int, dict, list, tuple)) or hint.__module__ == "collections.abc" or dataclasses.is_dataclass(hint)
+            or hasattr(hint, "__get_pydantic_core_schema__"))
 
 
 def _convert(value: Any, hint: Any, exact: bool) -> Any:
@@ -102,10 +103,15 @@ def _convert_member(value: Any, kind: type[Enum]) -> Enum:
 def _convert_union(value: Any, members: list[Any], exact: bool) -> Any:
     if len(members) == 1:
         return _convert(value, members[0], exact)
+    fitting = []
     for member in members:
         with suppress(TypeError, ValueError, ArithmeticError, AttributeError):
-            return _convert(value, member, True)
-    raise TypeError(f"a value of the type {type(value).__name__} fits none of {members}")
+            fitting.append(_convert(value, member, True))
+            if json.loads(json.dumps(to_plain(fitting[-1]))) == value:  # Another member may drop fields, or add a time to a date.
+                return fitting[-1]
+    if not fitting:
+        raise TypeError(f"a value of the type {type(value).__name__} fits none of {members}")
+    return fitting[0]
 
 
 def _convert_key(key: str, hint: Any) -> Any:

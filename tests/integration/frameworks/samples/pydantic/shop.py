@@ -27,13 +27,29 @@ class Order(BaseModel):
 
 
 class Login(BaseModel):
-    password: SecretStr
+    password: SecretStr = Field(repr=False)
 
 
 class Receipt(BaseModel):
     order: UUID
     year: int
     total: Decimal = Field(serialization_alias="sum")
+
+
+class Rename(BaseModel):
+    name: str
+
+
+class Update(BaseModel):
+    model_config = ConfigDict(serialize_by_alias=True)
+    name: str
+    age: int = Field(0, serialization_alias="years")
+    email: str | None = None
+
+
+@app.task
+def changes(update: Rename | Update) -> dict:
+    return update.model_dump(exclude_unset=True, by_alias=False)
 
 
 @app.task
