@@ -57,7 +57,7 @@ class TaskDecorator:
         timing = {option: value for option in SCHEDULE_OPTIONS if (value := options.pop(option, None)) is not None}
         task: Task[..., Any] = Task(self._app.internals.sender, function, name, options)
         schedule = define(self._app.name, task, timing) if timing else {}
-        handler = Handler.of(function, lambda claim: task.parameters.invoke(current_job().arguments, claim.headers),
+        handler = Handler.of(function, lambda claim: task.parameters.prepare(current_job().arguments, claim.headers)(),
                              lambda claim: task.parameters.read(arguments_of(claim)), options.get("queue") or "default", keeps_result)
         self._app.internals.register(name, handler if self._served else None, function)
         self._app.internals.schedules.update(schedule)

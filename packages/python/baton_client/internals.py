@@ -26,7 +26,7 @@ class Internals:
         """A task that another program runs has no handler."""
         origin = Origin(function)
         if name in self._origins and not origin.replaces(self._origins[name]):
-            raise invalid(f"the app already has a task named {name!r}")
+            raise invalid(f"the app already has a task named {name!r}, in {self._origins[name].module}: give one of them another name=")
         self._origins[name] = origin
         if handler:
             self.handlers[name] = handler

@@ -8,7 +8,7 @@ import importlib
 import json
 import sys
 import typing
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import date, datetime, time, timedelta, timezone
 from decimal import Decimal
 from typing import Annotated, Any, Generic, Literal, NamedTuple, NewType, NotRequired, Optional, TypedDict, TypeVar
@@ -100,6 +100,7 @@ CASES = [
     (Optional[UUID], None, None),
     (int | UUID, ID, str(ID)),
     (UUID | int, 7, 7),
+    (datetime | date, NOON.date(), "2027-01-08"),
     (Annotated[UUID, "a note"], ID, str(ID)),
     (list[NewType("UserId", UUID)], [ID], [str(ID)]),
     (Literal[Size.SMALL], Size.SMALL, "s"),
@@ -314,3 +315,14 @@ def test_without_convert_a_decorator_gets_keywords_unless_it_has_to_supply_an_ar
         assert outcome(app, recorder, supplies_first(bare_first), 7) == repr((7, "en", {}))
         with raises("invalid_argument", "unexpected keyword"):
             app.task(supplies_keyword(last)).send(7, language="de")
+
+
+@pytest.mark.parametrize("convert", [False, True])
+def test_a_decorator_that_passes_its_arguments_on_changes_neither_their_names_nor_their_check(convert):
+    @App(convert=convert).task
+    @decorator(lambda function, args, kwargs: function(*args, **kwargs))
+    def report(options: Mapping, day: date | None = None) -> None: ...
+
+    assert report.call({"a": 1}).arguments == {"options": {"a": 1}}
+    with raises("invalid_argument", "missing a required argument: 'options'"):
+        report.call(day=None)

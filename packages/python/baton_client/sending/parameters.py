@@ -1,7 +1,7 @@
 """The parameters of a task's function: how the arguments of a send get their names, and how they reach the function again.
 
-A decorator may supply arguments, or read them by their position, and its signature does not tell. So a decorated function may be sent
-with arguments missing, and is called the way that the send was written.
+A decorator may supply arguments, or read them by their position, and its signature does not tell. So the send of a decorated function
+may leave out a parameter unless its annotation is one for JSON, and the function is called the way that the send was written.
 """
 
 import functools
@@ -25,7 +25,8 @@ class Parameters:
         self._hint = functools.cache(functools.partial(hint_of_function, function))
         names = {parameter.kind: name for name, parameter in self._signature.parameters.items()}
         if inspect.Parameter.POSITIONAL_ONLY in names or inspect.Parameter.VAR_POSITIONAL in names:
-            raise invalid(f"the arguments of a task are sent by name, so {name!r} cannot have *args or positional-only parameters")
+            raise invalid(f"the arguments of a task are sent by name, so {name!r} cannot have *args or positional-only parameters. "
+                          "A decorator needs functools.wraps")
         self._other_keywords = names.get(inspect.Parameter.VAR_KEYWORD, "")
         self.read_result = reader(f"the result of {name!r}", lambda: self._hint("return")) if convert else None
 
@@ -44,24 +45,25 @@ class Parameters:
         if not self._convert:  # Such an app's decorators may rely on getting keywords.
             with suppress(TypeError):
                 return self._signature.bind(*args, **kwargs).arguments, 0
-        if args and self._first_is_supplied(len(args), kwargs):
-            with suppress(TypeError):
-                return dict(list(self._signature.bind_partial(None, *args, **kwargs).arguments.items())[1:]), len(args)
-        return self._signature.bind_partial(*args, **kwargs).arguments, len(args)
+        first = next(iter(self._signature.parameters.values()), None)
+        if first and args and not self._is_for_json(first):  # Without an annotation, it is supplied only if nothing else fits.
+            for supplied in (0, 1) if first.annotation is first.empty else (1, 0):
+                with suppress(TypeError):
+                    return self._bind_decorated(supplied, args, kwargs), len(args)
+        return self._bind_decorated(0, args, kwargs), len(args)
 
-    def _first_is_supplied(self, positional: int, keywords: Mapping[str, object]) -> bool:
-        """It is if no JSON fits its annotation. Without an annotation, it is if the next parameter would otherwise lack its value."""
-        parameters = list(self._signature.parameters.values())
-        if parameters and parameters[0].annotation is not inspect.Parameter.empty:
-            return not self._can_be_sent(parameters[0].name)
-        return any(each.default is each.empty is not each.annotation and each.name not in keywords and self._can_be_sent(each.name)
-                   for each in parameters[positional:positional + 1] if each.kind is each.POSITIONAL_OR_KEYWORD)
+    def _bind_decorated(self, supplied: int, args: Sequence[object], kwargs: Mapping[str, object]) -> Object:
+        """`supplied` is the number of arguments that the decorator puts before the others."""
+        arguments = self._signature.bind_partial(*[None] * supplied, *args, **kwargs).arguments
+        for name, each in self._signature.parameters.items():
+            if name not in arguments and name != self._other_keywords and each.default is each.empty and self._is_for_json(each):
+                raise TypeError(f"missing a required argument: {name!r}")
+        return dict(list(arguments.items())[supplied:])
 
-    def _can_be_sent(self, name: str) -> bool:
-        try:
-            return can_be_sent(self._hint(name))
-        except (NameError, AttributeError, TypeError):
-            return False
+    def _is_for_json(self, parameter: inspect.Parameter) -> bool:
+        with suppress(NameError, AttributeError, TypeError):
+            return parameter.annotation is not parameter.empty and can_be_sent(self._hint(parameter.name))
+        return False
 
     def read(self, arguments: Object) -> Object:
         """Converts the arguments of a payload, if the app asks for that."""
@@ -71,6 +73,8 @@ class Parameters:
         parameter = name if name in self._signature.parameters else self._other_keywords
         return reader(f"the argument {name!r} of {self._name!r}", lambda: self._hint(parameter) if parameter else Any)(value)
 
-    def invoke(self, arguments: Object, headers: Mapping[str, str]) -> Any:
+    def prepare(self, arguments: Object, headers: Mapping[str, str]) -> Callable[[], Any]:
+        """Returns the call, so that the handler's traceback has no frame with the arguments, whose secrets an error tracker would show."""
         positional = [name for name in headers.get(POSITIONAL_HEADER, "").split() if name in arguments]
-        return self._function(*map(arguments.get, positional), **{name: arguments[name] for name in arguments if name not in positional})
+        keywords = {name: value for name, value in arguments.items() if name not in positional}
+        return functools.partial(self._function, *map(arguments.get, positional), **keywords)
