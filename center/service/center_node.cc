@@ -192,13 +192,17 @@ void CenterNode::on_review() {
                      {directory_->identity().cluster, options_.manager_dead_after,
                       options_.queues_max, &replica_->sender()});
   }
-  if (ChannelService* service = channels_->service()) {
+  if (ChannelService* service = channels_->service())
     service->tell_centers(replica_->fellows().addresses());
-    if (options_.finalize && replica_->may_serve())
-      service->finalizer().finalize_if_centers_upgraded();
-  }
+  finalize_if_asked();
   tell_room();
   channels_->review();
+}
+
+void CenterNode::finalize_if_asked() {
+  ChannelService* service = channels_->service();
+  if (options_.finalize && !failed_ && service != nullptr && replica_->may_serve())
+    service->finalizer().finalize_if_centers_upgraded();
 }
 
 // Queries the file system on the worker, because that can block.
@@ -206,6 +210,7 @@ void CenterNode::check_disk() {
   disk_timer_ = context_.loop.call_after(kDiskCheckInterval, gate_.on_loop([this] {
     replica_->write_out_archive();
     check_memory();
+    finalize_if_asked();  // The last older manager may have been upgraded.
     const auto disk = std::make_shared<DiskFacts>();
     context_.worker.run(gate_.job([this, disk] { *disk = directory_->store().disk(); }),
                         gate_.on_loop([this, disk] {

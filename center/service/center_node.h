@@ -129,6 +129,7 @@ class CenterNode {
   Status open_directory();
   Status open_replica();
   void on_review();
+  void finalize_if_asked();
   void tell_room();
   void on_entry(const Effects& effects);
   void check_memory();

@@ -33,8 +33,9 @@ void Finalizer::finalize(std::function<void(const Status&)> done) {
 }
 
 void Finalizer::finalize_if_centers_upgraded() {
-  if (host_.level() < kFeatureLevelNewest && check_centers().ok())
-    raise_level([](const Status&) {});
+  if (host_.level() == kFeatureLevelNewest || !check_centers().ok()) return;
+  if (host_.ledger().replicas() > 1 && !check_managers().ok()) return;
+  raise_level([](const Status&) {});
 }
 
 Status Finalizer::check_centers() const {
@@ -55,8 +56,8 @@ void Finalizer::raise_level(std::function<void(const Status&)> done) {
                      });
 }
 
-// An older manager works at any level, but its own upgrade could no longer be undone. One that is
-// offline may never return, so it holds nothing up.
+// An older manager's own upgrade could no longer be undone, and it exits if it has to copy a task
+// with a newer option. One that is offline may never return, so it holds nothing up.
 Status Finalizer::check_managers() const {
   std::string names;
   for (const ManagerView& manager : host_.ledger().managers()) {

@@ -35,8 +35,8 @@ class Finalizer {
   // Calls `done`, now or later, with ok once the ledger has the newest level, with conflict if an
   // older daemon is connected, or with retry_later if one is reconnecting. REQUIRES: the host is serving.
   void finalize(std::function<void(const Status&)> done);
-  // For --finalize: raises the level if every center is known to run the newest program, whatever
-  // the managers run. REQUIRES: the host is serving.
+  // For --finalize: raises the level if every center is known to run the newest program. Managers
+  // that copy each other's tasks must run it too. REQUIRES: the host is serving.
   void finalize_if_centers_upgraded();
 
  private:

@@ -101,10 +101,12 @@ void LedgerHost::lead(Term term) {
                                            "; see docs/runbooks/will-not-start.md"});
   }
   level_ = ledger_.index() ? ledger_.rules() : options_.first_level;
-  // Other centers may still run an older program, so with them the Finalizer raises the level.
-  if (!log_->is_shared()) level_ = std::max(level_, options_.level_min);
   const Generation wanted = std::max(options_.restored, options_.restores_to);
   const Generation begins = wanted > ledger_.generation() ? wanted : Generation();
+  // Other centers, or managers that keep copies, may still run an older program. The Finalizer waits
+  // for them, but a restore needs its level now.
+  if (!log_->is_shared() && (ledger_.replicas() <= 1 || begins))
+    level_ = std::max(level_, options_.level_min);
   if (begins && !needs::kRestore.is_met_at(level_)) {
     return fail({ErrorCode::kUnsupportedVersion,
                  "--restored needs feature level 6, and this ledger has level " +

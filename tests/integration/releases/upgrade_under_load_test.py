@@ -129,6 +129,20 @@ def test_finalizing_waits_for_the_last_older_center(needs_copies, cluster):
         await_up(cluster)
 
 
+def test_finalizing_waits_for_older_managers_that_would_have_to_copy_the_runs_of_a_schedule():
+    with Cluster(managers=3, copies=3, programs=programs_of("0.4.0")) as cluster:
+        cluster.baton("schedule", "set", "tick", "-q", "runs", "--every", "1s", "--overlap", "allow")
+        cluster.center.arguments.append("--finalize")
+        cluster.programs = BIN
+        for daemon in (cluster.center, *cluster.managers):
+            assert daemon is cluster.center or status(cluster)["final"] is False
+            assert daemon.terminate() == 0
+            daemon.programs = BIN
+            daemon.start()
+            cluster.await_up()
+        await_condition(lambda: status(cluster)["final"], PATIENCE, "the center finalizes")
+
+
 def test_a_newer_center_gives_copies_to_a_replaced_older_manager(needs_copies, cluster):
     roll(cluster, cluster.centers, BIN)
     owner, _, replaced = cluster.managers
