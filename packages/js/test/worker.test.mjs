@@ -166,7 +166,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     assert.deepEqual(subjects, ["the input", "the signal 'go'", "event 1"]);
   });
 
-  it("gives a task one uid, and a gathered child that of its parent, step and index", async (t) => {
+  it("gives a task one uid, and a gathered child that of its parent, step, index and work", async (t) => {
     const { app, seen } = setUp(t);
     const child = app.task("child", { queue: "uid" }, (_, job) => job.uid);
     const parent = app.task("parent", { queue: "uid" }, async (_, job) => {
@@ -178,7 +178,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     app.work();
     const uids = await (await parent.send()).result(soon);
     assert.deepEqual(seen, Array(3).fill(seen[0]));
-    const uidAt = (index) => createHash("sha256").update(`${seen[0]}\0mails#2\0${index}`).digest("hex").slice(0, 32);
+    const uidAt = (index) => createHash("sha256").update(`${seen[0]}\0mails#2\0${index}\0child\0{}`).digest("hex").slice(0, 32);
     assert.deepEqual(uids, [0, 1, 2].map(uidAt));
   });
 

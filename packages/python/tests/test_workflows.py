@@ -401,3 +401,21 @@ def test_each_step_has_its_attempts_although_a_replay_skips_the_report_of_an_err
     action = mock.Mock(side_effect=[OSError(), OSError(), 1] * 3)
     run = drained(handler, attempts=3)
     assert (run.status(), [step for step in steps_of(run) if "error" in step]) == ("SUCCESS", [])
+
+
+def test_a_gathered_child_that_is_sent_again_keeps_its_uid_only_if_it_is_the_same_work(app, recorder):
+    pay = app.task(name="pay")(lambda invoice: current_job().uid)
+
+    @app.task
+    def pay_all(rounds):
+        return [uid for due in rounds for uid in current_job().gather("pay", map(pay.call, due))]
+
+    def uids(parent, *rounds):
+        """A second task with the parent's uid stands for the parent after a restore."""
+        run, = app.send_many([pay_all.call(rounds).copy(uid=parent)])
+        recorder.drain()
+        return run.result()
+
+    before, after, other = uids("a", [1, 1, 2], [1]), uids("a", [1, 1, 3], [1]), uids("b", [1])
+    assert len({*before, *other}) == 5
+    assert [uid in before for uid in after] == [True, True, False, True] and after[:2] == before[:2]

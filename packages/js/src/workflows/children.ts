@@ -52,9 +52,10 @@ export async function sendRound(client: Client, parent: Attempt, gather: Gather,
     }
   }
   const asChild = { parent: { id: parent.claim.taskId, token: parent.claim.token }, withCompletion: true, awaited: true };
-  // After a restore, a child may be sent again under another id. Its uid stays the same.
-  const uidAt = (index: number) => parent.claim.uid && { uid: digestOf([parent.claim.uid, gather.name, `${gather.value.length + index}`]) };
-  const children = round.map((call, index) => ({ ...call, options: { ...call.options, ...asChild, ...uidAt(index) } }));
+  // After a restore, a child may be sent again under another id. Its uid stays the same, unless the list now has other work there.
+  const uidOf = ({ name, input }: Call, index: number) =>
+    parent.claim.uid && { uid: digestOf([parent.claim.uid, gather.name, `${gather.value.length + index}`, name, JSON.stringify(input)]) };
+  const children = round.map((call, index) => ({ ...call, options: { ...call.options, ...asChild, ...uidOf(call, index) } }));
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {

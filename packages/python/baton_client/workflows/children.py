@@ -42,7 +42,7 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
         digest = digest_of(text for call in calls for text in (call.name, call.payload))
         if gather.setdefault("digest", digest) != digest:
             raise GiveUp(f"the list of the gather {gather['name']!r} has changed since its first children ran: build it from a step")
-    children = [call.as_child(parent, with_completion=True, awaited=True, **_uid_of_child(context, gather, index))
+    children = [call.as_child(parent, with_completion=True, awaited=True, **_uid_of_child(context, gather, index, call))
                 for index, call in enumerate(batch, len(gather["value"]))]
     try:
         gather["children"] = [run.id for run in await context.sender.send(waiter, children)]
@@ -54,9 +54,9 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
         raise
 
 
-def _uid_of_child(context: Context, gather: Object, index: int) -> Object:
-    """A restore may make the parent send the child again, which then has another id. An older cluster knows no uids."""
-    return {"uid": digest_of([context.claim.uid, gather["name"], str(index)])} if context.claim.uid else {}
+def _uid_of_child(context: Context, gather: Object, index: int, call: Call[Any]) -> Object:
+    """A restore may make the parent send the child again, under another id. The list may then have other work in this place."""
+    return {"uid": digest_of([context.claim.uid, gather["name"], str(index), call.name, call.payload])} if context.claim.uid else {}
 
 
 async def _room_for(waiter: Waiter, context: Context, calls: Sequence[Call[Any]]) -> int:
