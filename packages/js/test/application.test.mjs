@@ -1,12 +1,15 @@
 // The package inside an application, without a server: values, logging, hooks, reloads, copies and fake timers.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { createRequire } from "node:module";
 import { test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import * as first from "baton-client";
 import { warnOfLargeIntegers } from "../dist/cjs/values/json.js";
 import * as second from "../dist/esm/index.js";
-import { newLogger, program } from "./support.mjs";
+import { manual, newLogger, root } from "./support.mjs";
 
 const { App, GiveUp, Postpone, Retry } = first;
 
@@ -32,6 +35,33 @@ test("undefined in an array becomes null in an input, a step and a result", asyn
   ]);
   assert.deepEqual(await resultOf(mail, { users: [1, undefined] }), [[1, null], [null], [null, null]]);
   await assert.rejects(resultOf(app.task("map", () => [new Map()])), { reason: /the result is not JSON/ });
+});
+
+test("an Error in the result of a task or a step becomes its name and message, and one in an input is refused", async () => {
+  const { app, resultOf } = setUp();
+  const settle = () => Promise.allSettled([Promise.reject(Object.assign(new RangeError("550"), { token: "secret" }))]);
+  const mail = app.task("mail", async (_, job) => [await job.step("a", settle), await settle()]);
+  assert.deepEqual(await resultOf(mail), Array(2).fill([{ status: "rejected", reason: { name: "RangeError", message: "550" } }]));
+  await assert.rejects(mail.send({ error: new Error("no") }), { code: "invalid_argument" });
+});
+
+test("the reason for a thrown object names its fields, and shows only its code and status", async () => {
+  const { app, resultOf } = setUp();
+  const task = app.task("odd", () => Promise.reject({ status: 500, token: "secret" }));
+  await assert.rejects(resultOf(task), { reason: "an object with the fields { status: 500, token }" });
+});
+
+test("the README's hook masks a reason and keeps the meaning of the error", async () => {
+  const { app, logger, drained } = setUp();
+  new Function("app", /^app\.aroundRun.*\n.*\n.*\n.*sk_[\s\S]*?^\}\);/m.exec(manual)[0])(app);
+  const outcomeOf = async (error) => {
+    const { reason, failures } = await (await drained(app.task(error.name, { attempts: 2 }, () => Promise.reject(error)))).info();
+    return [reason, failures];
+  };
+  assert.deepEqual(await outcomeOf(new GiveUp("bad sk_1")), ["bad ***", 1]);
+  assert.deepEqual(await outcomeOf(new DOMException("bad sk_1", "DataError")), ["DataError: bad ***", 2]);
+  assert.equal((await outcomeOf(new Postpone(1)))[1], 0);
+  assert.doesNotMatch(logger.errors.map(({ message, error }) => message + error.stack).join(), /sk_1/);
 });
 
 test("only an integer beyond 2^53 is warned of", () => {
@@ -136,34 +166,70 @@ test("what a task enters into an AsyncLocalStorage reaches neither the next task
   assert.deepEqual([...seen, tenant.getStore()], [undefined, undefined, undefined]);
 });
 
-test("a module that is loaded again replaces its tasks, schedules and subscribers", async () => {
-  const { app, logger, resultOf } = setUp({ name: "shop" });
-  const load = (handler) => {
-    app.declare("elsewhere");
-    app.topic("news").on({ queue: "news" }, () => {});
-    return app.task("greet", { every: 60 }, handler);
+/** Returns a function that writes a module and loads it anew. The module finds the app in a global. */
+function loader(t, app) {
+  const folder = mkdtempSync(`${root}dist/reload-`);
+  const require = createRequire(import.meta.url);
+  globalThis.app = app;
+  t.after(() => rmSync(folder, { recursive: true }));
+  let version = 0;
+  return async (name, source) => {
+    const file = `${folder}/${name}`;
+    writeFileSync(file, source);
+    delete require.cache[file];
+    return name.endsWith(".cjs") ? require(file) : import(`${file}?version=${++version}`);
   };
-  const old = load(() => "hello");
-  await nextTurn();
-  load(() => "hello");
-  assert.deepEqual(logger.warnings, []);
-  await nextTurn();
-  load(() => "good day");
-  assert.equal(await resultOf(old), "good day");
-  assert.match(logger.warnings.join(), /'greet' is defined again/);
-  assert.throws(() => app.declare("greet"), { message: /already has a task named 'greet'/ });
+}
+
+for (const file of ["tasks.cjs", "tasks.mjs"]) {
+  test(`${file} replaces its tasks, subscribers and hooks when it is loaded again`, async (t) => {
+    const { app, resultOf, seen } = setUp();
+    const load = loader(t, Object.assign(app, { seen }));
+    app.aroundRun((_, next) => seen.push("of another module") && next());
+    const source = (word) => `app.declare("elsewhere");
+      app.topic("news").on({ queue: "news" }, () => {});
+      for (const place of [1, 2]) app.aroundRun((_, next) => app.seen.push("${word} " + place) && next());
+      app.greet = app.task("greet", () => "${word}");`;
+    await load(file, source("hello"));
+    const old = app.greet;
+    await load(file, source("bye"));
+    assert.deepEqual([await resultOf(old), seen], ["bye", ["of another module", "bye 1", "bye 2"]]);
+    const refusal = { message: /already has a task named 'greet'/ };
+    await assert.rejects(load(`other-${file}`, 'app.task("greet", () => "bye");'), refusal);
+    await assert.rejects(load(file, 'app.task("greet", { queue: "other" }, () => "bye");'), refusal);
+    await assert.rejects(load(file, 'for (const word of [1, 2]) app.task("greet", () => word);'), refusal);
+  });
+}
+
+test("a reload that removes the timing of a task drops its schedule", async (t) => {
+  const server = createServer((_, response) => response.end("{}"));
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const app = new App({ name: "shop", url: `127.0.0.1:${server.address().port}` });
+  t.after(() => app.close().then(() => server.close()));
+  const load = loader(t, app);
+  await load("tasks.cjs", 'app.task("tidy", { every: 60 }, () => {});');
+  await load("tasks.cjs", 'app.task("tidy", () => {});');
+  assert.deepEqual(await app.syncSchedules(), {});
 });
 
-test("a module can be required twice in a row, as after a test's reset of modules", async () => {
-  const source = `const { mkdtempSync, rmSync, writeFileSync } = require("node:fs");
-    globalThis.app = new (require("baton-client").App)();
-    const folder = require("node:fs").realpathSync(mkdtempSync(require("node:os").tmpdir() + "/baton-reload-"));
-    process.on("exit", () => rmSync(folder, { recursive: true }));
-    writeFileSync(folder + "/tasks.js", "exports.greet = app.task('greet', () => 'hello');");
-    const old = require(folder + "/tasks.js");
-    delete require.cache[folder + "/tasks.js"];
-    console.log(require(folder + "/tasks.js") !== old);`;
-  assert.deepEqual({ ...(await program(source, "", "commonjs")) }, { stdout: "true\n", stderr: "" });
+test("a second task of one name is refused after an await too, even from the same line", async () => {
+  const { app } = setUp();
+  const define = (queue, answer) => app.task("send", { queue }, () => answer);
+  define("mail", "mail");
+  for (const queue of ["sms", "mail"]) {
+    await null;
+    assert.throws(() => define(queue, "sms"), { message: /already has a task named 'send'/ });
+  }
+});
+
+test("a task that a bundle defines again can be sent, but no worker starts", async () => {
+  const { app, testing } = setUp();
+  const __webpack_require__ = (queue) => app.task("send", { queue }, () => {});
+  __webpack_require__("mail");
+  await __webpack_require__("letters").send();
+  assert.equal(testing.sent[0].queue, "letters");
+  testing.close();
+  assert.throws(() => app.work(), { message: /already has a task named 'send'/ });
 });
 
 test("two tasks of one name in one module are refused, even behind the same wrapper", () => {
