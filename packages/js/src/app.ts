@@ -2,6 +2,7 @@
 
 import { type Handler, Handlers, type Hook, through } from "./handlers.js";
 import { currentJob, type Job } from "./job.js";
+import { Hooks } from "./running/hooks.js";
 import { Log, type LogOptions } from "./running/log.js";
 import { MemoryBroker, type Testing } from "./running/memory.js";
 import { traceSend } from "./running/tracing.js";
@@ -40,7 +41,7 @@ export class App {
   readonly name: string | undefined;
   readonly #rest: RestBroker;
   readonly #schedules: Schedules;
-  readonly #sendHooks: Hook<readonly Outgoing[], Run[]>[] = [];
+  readonly #sendHooks = new Hooks<Hook<readonly Outgoing[], Run[]>>();
   readonly #sends = new Set<Promise<unknown>>();
   readonly #workers: Worker[] = [];
   readonly #handlers: Handlers;
@@ -114,32 +115,33 @@ export class App {
 
   /** Wraps each `send`, `sendMany`, `spawn` and round of a `gather`. The hook that was added first is the outermost. */
   aroundSend(hook: Hook<readonly Outgoing[], Run[]>): void {
-    this.#sendHooks.push(hook);
+    this.#sendHooks.add(hook);
   }
 
   /** Wraps each call of a handler. The hook that was added first is the outermost. */
   aroundRun(hook: Hook<Job, unknown>): void {
-    this.#handlers.hooks.push(hook);
+    this.#handlers.hooks.add(hook);
   }
 
-  /** Each worker awaits these hooks before it takes a task. If one throws, the worker does not start, and its `done` rejects. */
+  /** These hooks are awaited before the app's first worker starts. If one throws, no worker starts, and `done` rejects. */
   onWorkerStart(hook: () => unknown): void {
-    this.#handlers.startHooks.push(hook);
+    this.#handlers.workerHooks.start.add(hook);
   }
 
-  /** Each worker awaits these hooks after its last task. */
+  /** These hooks are awaited after the app's last worker has stopped. */
   onWorkerStop(hook: () => unknown): void {
-    this.#handlers.stopHooks.push(hook);
+    this.#handlers.workerHooks.stop.add(hook);
   }
 
   /** The hook is called after a failed attempt that no other attempt will follow. */
   onLastFailure(hook: (job: Job, error: unknown) => unknown): void {
-    this.#handlers.lastFailureHooks.push(hook);
+    this.#handlers.lastFailureHooks.add(hook);
   }
 
   /** Starts a worker, which runs until `stop()`, `app.close()`, SIGTERM or SIGINT. */
   work(options: WorkOptions = {}): Worker {
     if (this.#closed) throw errorOf(CLOSED);
+    this.#handlers.definitions.beforeWork();
     const worker = new Worker(options, this.#broker.cluster.settings, this.#handlers, this.#schedules);
     this.#workers.push(worker);
     return worker;
@@ -182,7 +184,7 @@ export class App {
     const { queue } = encode(task.call()); // A malformed option is refused here, and not at the first send.
     const addSchedule = this.#schedules.prepare(task.call(), { cron, zone, every, missed, overlap });
     this.#handlers.addTask({ name, queue, keepsResult, schema }, handler);
-    if (addSchedule?.() && this.#workers.length > 0)
+    if (addSchedule() && this.#workers.length > 0)
       this.#handlers.log.warn(`the worker may miss the schedule of ${name}: define its task before app.work()`);
     return task;
   }
@@ -202,7 +204,7 @@ export class App {
     });
     const broker = this.#broker;
     const action = () => store(broker, tasks, outgoing, many);
-    const sending = traceSend(outgoing, () => through(this.#sendHooks, outgoing, action));
+    const sending = traceSend(outgoing, () => through(this.#sendHooks.all, outgoing, action));
     this.#sends.add(sending);
     try {
       return await sending;

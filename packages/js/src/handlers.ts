@@ -6,6 +6,7 @@ import { Job } from "./job.js";
 import type { Attempt, Runner } from "./running/attempt.js";
 import { unlogged } from "./running/console.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
+import { Hooks, WorkerHooks } from "./running/hooks.js";
 import type { Log } from "./running/log.js";
 import { traceRun } from "./running/tracing.js";
 import { type Schema, validate } from "./sending/task.js";
@@ -41,16 +42,15 @@ export async function through<S, V>(hooks: Hook<S, V>[], subject: S, action: () 
 }
 
 export class Handlers implements Runner {
-  readonly hooks: Hook<Job, unknown>[] = [];
-  readonly startHooks: (() => unknown)[] = [];
-  readonly stopHooks: (() => unknown)[] = [];
-  readonly lastFailureHooks: ((job: Job, error: unknown) => unknown)[] = [];
+  readonly hooks = new Hooks<Hook<Job, unknown>>();
+  readonly workerHooks = new WorkerHooks();
+  readonly lastFailureHooks = new Hooks<(job: Job, error: unknown) => unknown>();
+  readonly definitions = new Definitions();
   readonly log: Log;
   readonly queues = new Set<string>();
   readonly workers = new Set<object>();
   readonly #tasks = new Map<string, Served | undefined>();
   readonly #subscribers = new Map<string, Served>();
-  readonly #definitions = new Definitions();
   readonly #client: AppAccess;
 
   constructor(log: Log, client: AppAccess) {
@@ -60,14 +60,14 @@ export class Handlers implements Runner {
 
   addTask(task: Definition, handler?: Served["handler"]): void {
     if (typeof task.name !== "string" || !task.name) throw invalid("a task needs a name");
-    this.#definitions.add(`a task named ${inspect(task.name)}`, handler, this.log.warn);
+    this.definitions.add(`a task named ${inspect(task.name)}`, task.queue);
     this.#tasks.set(task.name, handler && { ...task, handler });
     if (handler) this.#addQueue(task.queue);
   }
 
   addSubscriber(subscriber: Served): void {
     const what = `a handler of topic ${subscriber.name} for queue ${subscriber.queue}`;
-    this.#definitions.add(what, subscriber.handler, this.log.warn);
+    this.definitions.add(what, subscriber.queue);
     this.#subscribers.set(what, subscriber);
     this.#addQueue(subscriber.queue);
   }
@@ -98,8 +98,10 @@ export class Handlers implements Runner {
       error = error && error !== reason ? Object.assign(new reason.constructor(reason.message), { cause: error }) : reason;
       ending = attempt.stopped;
     }
-    if (ending.op === "fail" && (attempt.stopped || !attempt.lost))
+    if (ending.op === "fail" && (attempt.stopped || !attempt.lost)) {
+      attempt.host.decide?.(attempt, ending);
       await this.report(attempt, ending, error ?? new Error(ending.reason), job);
+    }
     attempt.end();
     return ending;
   }
@@ -132,7 +134,8 @@ export class Handlers implements Runner {
       if (attempt.stopped) throw attempt.signal.reason;
       return outcome.value;
     };
-    const hooked = this.hooks.length > 0 ? () => through(this.hooks, job, call) : call;
+    const hooks = this.hooks.all;
+    const hooked = hooks.length > 0 ? () => through(hooks, job, call) : call;
     const result = await attempt.enter(job, () => traceRun(claim, hooked));
     if (suspension) return suspension;
     return served.keepsResult ? endingOfResult(result) : { op: "complete" };
@@ -152,8 +155,8 @@ export class Handlers implements Runner {
     };
     const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";
     log(`${describe(attempt.claim)} failed${when}: ${reason.slice(0, 500)}`, error);
-    if (this.lastFailureHooks.length === 0 || !(dead || (await this.#isLast(attempt)))) return;
-    for (const hook of this.lastFailureHooks) {
+    if (this.lastFailureHooks.all.length === 0 || !(dead || (await this.#isLast(attempt)))) return;
+    for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));
       } catch (mistake) {

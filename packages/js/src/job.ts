@@ -6,15 +6,16 @@ import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
 import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
 import { BatonError, type Duration, invalid } from "./values/errors.js";
-import type { Json } from "./values/json.js";
+import type { IfKnown, Json } from "./values/json.js";
 import { checkName, digestOf } from "./values/values.js";
 import type { Client } from "./workflows/children.js";
 import type { TaskState } from "./workflows/task-state.js";
 
 const PROGRESS_BYTES_MAX = 200;
 
-type ResultOf<Given> = Given extends Call<infer Result> ? Json<Result> : never;
+type ResultOf<Given> = Given extends Call<infer Result> ? Result : never;
 type ResultsOf<Calls> = { -readonly [I in keyof Calls]: ResultOf<Calls[I]> };
+type JsonResultsOf<Calls> = { -readonly [I in keyof Calls]: Json<ResultOf<Calls[I]>> };
 
 export class Job {
   readonly id: string;
@@ -27,7 +28,7 @@ export class Job {
   /** The fencing token, which grows with each claim of the task. Compare tokens as BigInt. */
   readonly token: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** The task's input as it was sent, before a schema has read it, or the event of a topic. */
+  /** The task's input before a schema has read it, or the event of a topic. It is no copy, so it shows what the handler changes. */
   readonly input: unknown;
   readonly #attempt: Attempt;
   readonly #client: Client;
@@ -111,7 +112,9 @@ export class Job {
   }
 
   /** Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once. */
-  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Json<Result>> {
+  step<Result>(this: Job & IfKnown<Result>, name: string, action: () => Result | PromiseLike<Result>): Promise<Json<Result>>;
+  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Result>;
+  step(name: string, action: () => unknown): Promise<unknown> {
     return this.#state.asWorkflow().guard((workflow) => workflow.step(name, action));
   }
 
@@ -126,7 +129,13 @@ export class Job {
   }
 
   /** Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or throws ChildFailed. */
-  gather<const Calls extends readonly Call[]>(name: string, calls: Calls): Promise<ResultsOf<Calls>> {
+  gather<const Calls extends readonly Call[]>(
+    this: Job & IfKnown<ResultOf<Calls[number]>>,
+    name: string,
+    calls: Calls,
+  ): Promise<JsonResultsOf<Calls>>;
+  gather<const Calls extends readonly Call[]>(name: string, calls: Calls): Promise<ResultsOf<Calls>>;
+  gather(name: string, calls: readonly Call[]): Promise<unknown> {
     return this.#state.asWorkflow().guard((workflow) => workflow.gather(name, [...calls]));
   }
 

@@ -51,7 +51,16 @@ true satisfies Same<baton.Json<Map<string, number> | bigint>, never>;
 true satisfies Same<baton.Json<{ data: unknown }>, { data: unknown }>;
 true satisfies Same<baton.Json<Anything>, Anything>;
 true satisfies Same<baton.Json<unknown>, unknown>;
+true satisfies Same<baton.Json<RangeError>, { name: string; message: string }>;
 // Types that were true before stay as they are.
+export const cached = <T,>(action: () => Promise<T>): Promise<T> => job.step("cached", action);
+export const boxed = <T,>(value: T): Promise<{ values: T[] }> => job.step("boxed", () => ({ values: [value] }));
+export const resultOf = <T,>(run: Run<T>): Promise<T> => run.result();
+export const all = <T,>(calls: baton.Call<T>[]): Promise<T[]> => job.gather("all", calls);
+// @ts-expect-error: a Date comes back as a string, whatever the caller expects.
+job.step("date", () => new Date()) satisfies Promise<Date>;
+// @ts-expect-error: so does the result of a run.
+app.run<Date>("1").result() satisfies Promise<Date>;
 dated satisfies baton.Task<Record<string, never>, { at: Date }>;
 app.run<Row[]>("1").result() satisfies Promise<Row[]>;
 app.run<object>("1").result() satisfies Promise<object>;

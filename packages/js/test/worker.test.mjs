@@ -8,7 +8,7 @@ import { connect, createServer } from "node:net";
 import { after, before, describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createServer as createTlsServer } from "node:tls";
-import { App } from "baton-client";
+import { App, GiveUp } from "baton-client";
 import { devCluster } from "baton-client/testing";
 import { newLogger, node, program, root, slow, soon } from "./support.mjs";
 
@@ -103,6 +103,17 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     const { stored } = await logsOf("masked", setup);
     assert.match(stored, /^token \*\*\*\non purpose\n.*declined.*at .*charge.*bad token \*\*\*/s);
     assert.doesNotMatch(stored, /hunter2|details/);
+  });
+
+  it("stores only what has passed the masking of a wrapped stream", async () => {
+    const setup = `for (const stream of [process.stdout, process.stderr]) {
+        const write = stream.write.bind(stream);
+        // The last line is the test's own report of what the cluster has stored.
+        stream.write = (text, ...rest) => write(text.startsWith("\\n[") ? text : text.replaceAll("hunter2", "***"), ...rest);
+      }`;
+    const { stored } = await logsOf("wrapped", setup);
+    assert.match(stored, /^details\ntoken \*\*\*\non purpose\n.*declined.*at .*charge.*bad token \*\*\*/s);
+    assert.doesNotMatch(stored, /hunter2/);
   });
 
   it("stores no stack that the application's logger has not printed", async () => {
@@ -205,6 +216,43 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     assert.deepEqual(seen, ["PENDING", "task", "stop"]);
     assert.equal(logger.errors[0].error.message, "the hook is broken");
   });
+
+  it("shares the start and stop hooks with the app's other workers", async (t) => {
+    const { app, seen } = setUp(t);
+    const task = app.task("shared", { queue: "shared" }, () => seen.push("task"));
+    app.onWorkerStart(() => seen.push("start"));
+    app.onWorkerStop(() => app.close().then(() => seen.push("stop")));
+    const [early, late] = [app.work({ queues: ["idle"] }), app.work()];
+    await early.stop();
+    assert.deepEqual(seen, ["start"]);
+    await (await task.send()).wait(soon);
+    await late.stop();
+    assert.deepEqual(seen, ["start", "task", "stop"]);
+  });
+
+  it("ends the process at a signal although a stop hook hangs", async (t) => {
+    const source = `${PRELUDE} const app = new App();
+      const task = app.task("hang", { queue: "hang" }, () => process.kill(process.pid, "SIGTERM"));
+      app.onWorkerStop(() => new Promise(() => setInterval(() => {}, 1000)));
+      app.work({ grace: 0.1 });
+      await task.send();`;
+    assert.match((await started(t, program(source, cluster.url))).stderr, /onWorkerStop has not ended/);
+  });
+
+  for (const [stop, options] of Object.entries({ "the time limit": { timeout: 1 }, "a drain": {} })) {
+    it(`keeps a GiveUp when ${stop} ends during a slow onLastFailure`, async (t) => {
+      const { app, events } = setUp(t);
+      const queue = stop.replaceAll(" ", ".");
+      const task = app.task("declined", { queue, ...options }, () => Promise.reject(new GiveUp("declined")));
+      app.onLastFailure(() => events.emit("hook") && once(events, "never"));
+      const worker = app.work({ grace: 0.1 });
+      const [run] = await Promise.all([task.send(), once(events, "hook")]);
+      if (!options.timeout) await worker.stop({ drain: 0 });
+      await until(async () => (await run.info()).state !== "claimed");
+      const { state, reason } = await run.info();
+      assert.deepEqual([state, reason], ["dead", "declined"]);
+    });
+  }
 
   it("does not start if a start hook throws, and lets the process end", async () => {
     const source = `${PRELUDE} const app = new App();

@@ -5,6 +5,7 @@ import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
+import type { WorkerHooks } from "./hooks.js";
 import type { Log } from "./log.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
@@ -12,6 +13,8 @@ export type HandlerOutcome = { value: unknown } | { error: unknown };
 /** What starts attempts: a worker, or `app.testing()`. It answers each checkpoint with `attempt.saved()`, in their order. */
 export interface Host {
   update(attempt: Attempt, update: Update): void;
+  /** The attempt ends so, even if it is stopped while its failure is still being reported. */
+  decide?(attempt: Attempt, ending: Ending): void;
   readonly isWorker?: boolean;
   /** Takes in the news of lost claims without waiting for the event loop. */
   refresh?(): void;
@@ -23,8 +26,7 @@ export interface Runner {
   /** The running workers that took `queues` as it was at their start. */
   readonly workers: Set<object>;
   readonly log: Log;
-  readonly startHooks: readonly (() => unknown)[];
-  readonly stopHooks: readonly (() => unknown)[];
+  readonly workerHooks: WorkerHooks;
   serves(name: string): boolean;
   /** Never throws. */
   run(attempt: Attempt): Promise<Ending>;

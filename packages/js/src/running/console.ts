@@ -1,5 +1,5 @@
 // Copies what a handler prints to its task's log. An application may have replaced a method of the console, to drop a level or to
-// mask secrets. Then only what that replacement writes is copied.
+// mask secrets, or the method `write` of a stream. Then only what comes out of those replacements is copied.
 import { stripVTControlCharacters } from "node:util";
 import { shared } from "../values/shared.js";
 import { currentContext, inContext } from "./context.js";
@@ -10,6 +10,10 @@ type Method = "debug" | "log" | "info" | "warn" | "error";
 const copiers = shared("copiers", () => new WeakMap<object, boolean>());
 /** The jobs of the apps that have `taskLogs: false`. */
 export const unlogged = shared("unlogged", () => new WeakSet<object>());
+
+/** Bun's streams have a `write` of their own from the start. */
+const isWrapped = (stream: object) => Object.hasOwn(stream, "write") && !process.versions.bun;
+export const hasWrappedStream = () => isWrapped(process.stdout) || isWrapped(process.stderr);
 
 /** `#printFunc` and `callConsole` belong to Deno's console. A function that an application has bound looks native, but has another name. */
 export function isOriginal(method: Method): boolean {
@@ -22,13 +26,14 @@ export function isOriginal(method: Method): boolean {
 export function outputOf(print: () => void): string {
   let output = "";
   const restorers = [process.stdout, process.stderr].map((stream) => {
-    const own = Object.getOwnPropertyDescriptor(stream, "write");
-    const { write } = stream;
-    stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) => {
+    const name = isWrapped(stream) ? "_write" : "write"; // A stream calls `_write` with what the wrapper has passed on.
+    const own = Object.getOwnPropertyDescriptor(stream, name);
+    const write = stream[name];
+    stream[name] = (chunk: string | Uint8Array, ...rest: unknown[]) => {
       output += Buffer.from(chunk).toString();
       return Reflect.apply(write, stream, [chunk, ...rest]);
     };
-    return () => (own ? Object.defineProperty(stream, "write", own) : Reflect.deleteProperty(stream, "write"));
+    return () => (own ? Object.defineProperty(stream, name, own) : Reflect.deleteProperty(stream, name));
   });
   try {
     inContext(undefined, print); // A wrapper below may lead to a copier again.
@@ -47,7 +52,7 @@ export function copyConsoleToLogs(): void {
     console[method] = (...values: unknown[]) => {
       const context = currentContext();
       if (!context || unlogged.has(context)) return print.apply(console, values);
-      if (original) {
+      if (original && !hasWrappedStream()) {
         context.log(...values);
         return inContext(undefined, () => print.apply(console, values));
       }

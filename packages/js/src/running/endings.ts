@@ -3,9 +3,9 @@ import { inspect } from "node:util";
 import { ChildFailed, GiveUp, Postpone, Retry } from "../values/errors.js";
 import type { Warn } from "../values/json.js";
 import { type Ending, hasSteps } from "../values/records.js";
-import { secondsLeft, toStoredJson } from "../values/values.js";
+import { isError, secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
-import { ERROR_LENGTH_MAX, isError, stacksOf } from "./log.js";
+import { ERROR_LENGTH_MAX, stacksOf } from "./log.js";
 
 const DAY = 86400;
 /** A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones. */

@@ -1,10 +1,12 @@
 // Writes the package's warnings and errors to the application's logger, in the form that this logger prints.
-import { inspect, types } from "node:util";
+import { inspect } from "node:util";
 import { invalid } from "../values/errors.js";
-import { isOriginal, outputOf } from "./console.js";
+import { isError, isRecord } from "../values/values.js";
+import { hasWrappedStream, isOriginal, outputOf } from "./console.js";
 import { inContext } from "./context.js";
 
 const CAUSES_MAX = 32;
+const TELLING_FIELD = /^(name|code|status|statusCode)$/;
 export const ERROR_LENGTH_MAX = 65536;
 
 /** The console, or a logger of pino, winston or NestJS. Any other gets a message, and for an error then the Error. */
@@ -20,7 +22,6 @@ export interface LogOptions {
   taskLogs?: boolean | undefined;
 }
 
-export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
 const oneLine = (text: string) => `baton: ${text.replace(/\p{Cc}+/gu, " ")}`;
 
 export class Log {
@@ -47,7 +48,7 @@ export class Log {
     const write = (logger: Logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace));
     const output = outputOf(() => this.#write(write));
     if (!this.taskLogs) return "";
-    return (this.#given ?? console) === console && isOriginal("error") ? trace : output.slice(0, ERROR_LENGTH_MAX);
+    return (this.#given ?? console) === console && isOriginal("error") && !hasWrappedStream() ? trace : output.slice(0, ERROR_LENGTH_MAX);
   }
 
   /** A logger that throws must not end the worker. */
@@ -62,14 +63,21 @@ export class Log {
 
 function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: string): unknown[] {
   const error = isError(thrown) ? thrown : Object.assign(new Error(trace), { stack: trace });
+  // The console and pino would print all fields of the error itself. Sentry's integrations for them need an Error.
+  const copy = (stack?: string) => Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack });
   if (logger === console) {
-    // The console would print all fields of the error itself. Sentry's integration for the console needs an Error.
-    const copy = Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack: error.stack });
-    return [message.replaceAll("%", "%%"), Object.defineProperty(copy, inspect.custom, { value: () => `\n${trace}` })];
+    return [message.replaceAll("%", "%%"), Object.defineProperty(copy(error.stack), inspect.custom, { value: () => `\n${trace}` })];
   }
   if ("transports" in logger) return [{ message, stack: trace }]; // winston
-  if ("child" in logger) return [{ err: error }, message]; // pino and bunyan
+  if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, message]; // pino and bunyan
   return [message, "verbose" in logger ? trace : error]; // NestJS has `verbose`, and takes a stack as text.
+}
+
+function outlineOf(thrown: unknown): string {
+  const brief = (value: unknown) => inspect(value, { depth: -1, customInspect: false });
+  if (!isRecord(thrown)) return brief(thrown);
+  const fields = Object.keys(Object(thrown)).map((key) => (TELLING_FIELD.test(key) ? `${key}: ${brief(Object(thrown)[key])}` : key));
+  return `an object with the fields { ${fields.join(", ")} }`;
 }
 
 /** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */
@@ -79,7 +87,7 @@ export function stacksOf(thrown: unknown): string {
   try {
     for (const error of found) {
       const { stack, message, cause, errors } = Object(error);
-      stacks.push([stack, message].find((text) => typeof text === "string") ?? inspect(error, { depth: -1, customInspect: false }));
+      stacks.push([stack, message].find((text) => typeof text === "string") ?? outlineOf(error));
       for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
     }
   } catch {

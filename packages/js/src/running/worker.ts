@@ -1,5 +1,5 @@
 // A worker: runs handlers on the application's event loop, for the claims that its keeper thread gets and keeps.
-import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
+import { AsyncResource } from "node:async_hooks";
 import { randomBytes } from "node:crypto";
 import { hostname } from "node:os";
 import tls from "node:tls";
@@ -38,9 +38,6 @@ export interface WorkOptions {
   name?: string | undefined;
 }
 
-/** The worker whose hook is running. */
-const inHook = new AsyncLocalStorage<Worker>();
-
 export class Worker {
   readonly name: string;
   /** Resolves when the worker has stopped, and rejects if Baton refuses it at its start. */
@@ -49,6 +46,7 @@ export class Worker {
   readonly #host: Host = {
     isWorker: true,
     update: (attempt, update) => this.#tell({ kind: "update", key: keyOf(attempt.claim), update }),
+    decide: (attempt, ending) => this.#tell({ kind: "decided", key: keyOf(attempt.claim), ending }),
     refresh: () => this.#refresh(),
   };
   readonly #port: MessagePort;
@@ -93,25 +91,28 @@ export class Worker {
   stop({ drain = this.#drain }: { drain?: Duration } = {}): Promise<void> {
     this.#tell({ kind: "stop", drain: seconds(drain, "drain") });
     this.#stopping = true;
-    return inHook.getStore() === this ? Promise.resolve() : this.done; // A hook may call app.close().
+    return this.#handlers.workerHooks.isInside ? Promise.resolve() : this.done; // A hook may call app.close().
   }
 
   async #work(workerData: KeeperData, schedules: Schedules): Promise<void> {
-    const { log, startHooks, stopHooks } = this.#handlers;
+    const { log, workerHooks } = this.#handlers;
     const cluster = new Cluster(workerData.settings);
     let endListening: (() => void) | undefined;
     try {
-      for (const hook of startHooks) await inHook.run(this, hook);
-      endListening = stopAtSignals((signal, again) => {
-        const stopped = this.stop(again ? { drain: 0 } : {});
-        log.warn(`${signal}: the worker takes no new task, and ${again ? "gives back" : "drains"} those that run`);
-        return stopped;
+      const starting = workerHooks.enter();
+      if (starting) await starting;
+      const signalled = new Promise<void>((resolve) => {
+        endListening = stopAtSignals((signal, again) => {
+          resolve();
+          const stopped = this.stop(again ? { drain: 0 } : {});
+          log.warn(`${signal}: the worker takes no new task, and ${again ? "gives back" : "drains"} those that run`);
+          return stopped;
+        });
       });
       void schedules.createMissing(cluster, log.warn);
-      await this.#runKeeper(workerData);
-      for (const hook of stopHooks) {
-        await inHook.run(this, async () => hook()).catch((error) => log.error("a hook of onWorkerStop failed", error));
-      }
+      await this.#runKeeper(workerData).catch((error) => (this.#failure = error));
+      const overdue = signalled.then(() => sleep(1000 * workerData.grace, true, { ref: false }));
+      if (await Promise.race([workerHooks.leave(log), overdue])) log.warn("a hook of onWorkerStop has not ended in the grace period");
       if (this.#failure) throw this.#failure;
     } finally {
       endListening?.();

@@ -1,6 +1,6 @@
 // A run: the sender's handle on a task that was sent. SendManyError is here because it holds runs.
 import { BatonError, type Duration, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
-import { type Json, type Warn, warnOfLargeIntegers } from "../values/json.js";
+import { type IfKnown, type Json, type Warn, warnOfLargeIntegers } from "../values/json.js";
 import type { Status, TaskInfo } from "../values/records.js";
 import { shareClasses } from "../values/shared.js";
 import { checkName, checkOptions, fromStored, now, seconds, toStoredJson } from "../values/values.js";
@@ -99,11 +99,13 @@ export class Run<Result = unknown> {
   }
 
   /** Like `wait`, and returns what the handler returned. Throws ResultExpired if that is not kept. */
-  async result<Value = Result>(this: Run<Value>, options: WaitOptions = {}): Promise<Json<Value>> {
+  result<Value = Result>(this: Run<Value> & IfKnown<Value>, options?: WaitOptions): Promise<Json<Value>>;
+  result<Value = Result>(this: Run<Value>, options?: WaitOptions): Promise<Value>;
+  async result(options: WaitOptions = {}): Promise<unknown> {
     const { taskId, result, resultBase64 } = await this.#success(options, true);
     if (result === undefined && resultBase64 === undefined) throw new ResultExpired(taskId);
     warnOfLargeIntegers(result, `the result of task ${taskId}`, this.#broker.warn);
-    return fromStored(result, resultBase64) as Json<Value>;
+    return fromStored(result, resultBase64);
   }
 
   /** Yields the task's output and progress as they come, until it has ended in any way. Throws TimeoutError, or the signal's reason. */

@@ -25,14 +25,14 @@ export class Schedules {
   }
 
   /**
-   * Checks a task's schedule, and returns the function that adds it and tells whether it is new.
-   * Only the cluster judges the cron expression and the zone.
+   * Checks a task's schedule, and returns the function that sets it, or removes that of an earlier definition, and tells whether
+   * it is new. Only the cluster judges the cron expression and the zone.
    */
-  prepare(call: Call, timing: ScheduleOptions): (() => boolean) | undefined {
-    if (!Object.values(timing).some(isGiven)) return undefined;
+  prepare(call: Call, timing: ScheduleOptions): () => boolean | undefined {
     const app = this.#app;
-    if (!app) throw invalid(`the task ${call.name} has a schedule, so its app needs a name of its own, as in new App({ name: "shop" })`);
     const name = `${app}/${call.name}`;
+    if (!Object.values(timing).some(isGiven)) return () => void this.#bodies.delete(name);
+    if (!app) throw invalid(`the task ${call.name} has a schedule, so its app needs a name of its own, as in new App({ name: "shop" })`);
     if (String(app).includes("/") || !/^[\w.:/+-]{1,160}$/.test(name)) {
       throw invalid(`${inspect(name)} cannot name a schedule: use up to 160 of A-Z a-z 0-9 - _ . : / +, and no / in the app's name`);
     }
@@ -48,7 +48,8 @@ export class Schedules {
   async createMissing(cluster: Cluster, warn: Warn): Promise<void> {
     const created = new Set<string>();
     let pause = PAUSE_MS;
-    while (created.size < this.#bodies.size) {
+    const isMissing = () => [...this.#bodies.keys()].some((name) => !created.has(name));
+    while (isMissing()) {
       pause = Math.min(2 * pause, PAUSE_AFTER_REFUSAL_MAX_MS);
       for (const [name, body] of this.#bodies) {
         if (created.has(name)) continue;
@@ -67,7 +68,7 @@ export class Schedules {
           warn(`the schedule ${name} cannot be created: ${message}; its task does not run by the clock`);
         }
       }
-      if (created.size < this.#bodies.size) await sleep(pause, undefined, { ref: false });
+      if (isMissing()) await sleep(pause, undefined, { ref: false });
     }
   }
 

@@ -21,13 +21,21 @@ type Converted<Value> = unknown extends Value
             ? { [Index in keyof Value]: Converted<Value[Index]> }
             : keyof Value extends never
               ? Value
-              : { [Name in keyof Value as FieldName<Name, Value[Name]>]: Field<Value[Name]> };
+              : [Value, "stack"] extends [Error, keyof Value]
+                ? { name: string; message: string }
+                : { [Name in keyof Value as FieldName<Name, Value[Name]>]: Field<Value[Name]> };
 
 /**
  * The type in which a result comes back: a Date is a string, undefined is null, and an instance has lost its methods.
  * The result of a function that returns `void` stays `void`, which tells its caller not to look at the null.
  */
 export type Json<Value> = Value extends undefined ? Converted<Value> : Value extends Nothing ? Value : Converted<Value>;
+
+/**
+ * Nothing is assignable to this while `Value` depends on a type parameter. An overload with such a `this` is then skipped, so that
+ * a generic function can pass a result on as its own `Value`.
+ */
+export type IfKnown<Value> = Json<Value> extends infer Known ? (Known extends unknown ? unknown : never) : never;
 
 const SIXTEEN_DIGITS = /\d{16}/;
 const STRINGS_AND_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|[\d.eE+]+/g;

@@ -1,7 +1,7 @@
 // Checks and converts what users pass in: durations, names, JSON values and objects of options.
 import { createHash } from "node:crypto";
 import { performance } from "node:perf_hooks";
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import { BatonError, type Duration, invalid } from "./errors.js";
 
 const UNITS: [names: RegExp, seconds: number][] = [
@@ -45,9 +45,9 @@ export const secondsLeft = (duration: Duration, what: string) =>
   typeof duration === "number" && duration < 0 ? 0 : seconds(duration, what);
 
 /** Like JSON.stringify, but refuses what that would silently turn into `null` or `{}`, other than undefined. */
-export function toJson(value: unknown, what: string): string {
+export function toJson(value: unknown, what: string, replacer = refuseLoss): string {
   try {
-    return JSON.stringify(value ?? null, refuseLoss);
+    return JSON.stringify(value ?? null, replacer);
   } catch (error) {
     throw invalid(`${what} is not JSON: ${(error as Error).message}`);
   }
@@ -59,11 +59,16 @@ function refuseLoss(key: string, value: unknown): unknown {
   throw new Error(`${key ? inspect(key) : "it"} is ${inspect(value, { depth: -1 })}`);
 }
 
+/** A result is written after the work is done, so an error in it, as from `Promise.allSettled`, must not fail the task. */
+export const keepErrors: typeof refuseLoss = (key, value) =>
+  isError(value) && !isRecord(value) ? { name: value.name, message: value.message } : refuseLoss(key, value);
+
+export const isError = (value: unknown): value is Error => value instanceof Error || types.isNativeError(value);
 export const isRecord = (value: unknown) => Object.prototype.toString.call(value) === "[object Object]";
 
 /** Encodes a result, a checkpoint or a signal's value. */
 export function toStoredJson(value: unknown, what: string, limit = STORED_BYTES_MAX): string {
-  const json = toJson(value, what);
+  const json = toJson(value, what, keepErrors);
   const bytes = Buffer.byteLength(json);
   if (bytes <= limit) return json;
   throw new BatonError("too_large", `${what} is too large: it has ${bytes} bytes, and the limit is ${limit}`);

@@ -1,7 +1,7 @@
 // The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces.
 import { BatonError, type ChildFailure, GiveUp } from "../values/errors.js";
 import { type Claim, hasSteps } from "../values/records.js";
-import { STORED_BYTES_MAX, toJson } from "../values/values.js";
+import { keepErrors, STORED_BYTES_MAX, toJson } from "../values/values.js";
 
 export type Raised = { name: string; message: string; classes: string[]; fields: Record<string, unknown> };
 
@@ -84,7 +84,7 @@ export class Steps {
   put(step: Step): Step {
     let piece: string;
     try {
-      piece = toJson(step, `the result of the step '${step.name}'`);
+      piece = toJson(step, `the result of the step '${step.name}'`, keepErrors);
     } catch (error) {
       throw new GiveUp((error as Error).message);
     }

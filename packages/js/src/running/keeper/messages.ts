@@ -28,6 +28,8 @@ export const keyOf = (claim: Claim) => `${claim.taskId}/${claim.token}`;
 
 export type ToKeeper =
   | { kind: "update"; key: string; update: Update }
+  /** The handler has ended, and only hooks still run. A stop no longer changes the ending. */
+  | { kind: "decided"; key: string; ending: Ending }
   /** `more` says that further handlers are about to start, whose endings could share a request with this one. */
   | { kind: "end"; key: string; ending: Ending; more: boolean }
   | { kind: "stop"; drain: number };

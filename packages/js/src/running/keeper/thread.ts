@@ -40,6 +40,7 @@ interface Held {
   readonly limitAt: number;
   /** Once the handler was told to stop: the claim's ending, and when the handler loses its slot. */
   stop?: { ending: Ending; problem: Problem; until: number };
+  decided?: Ending;
   checkAt: number;
   heartbeatAt: number;
   retryAt: number;
@@ -122,6 +123,8 @@ class Keeper {
       if (message.more) this.#later ??= setTimeout(() => this.#advance(), 2);
       else if (this.#running.size === 0) this.#advance();
       else this.#soon ??= setImmediate(() => this.#advance());
+    } else if (message.kind === "decided") {
+      held.decided = message.ending;
     } else if (!held.ended) {
       held.outbox.add(message.update); // Logs and progress wait for the next tick.
       if (message.update.op === "checkpoint") this.#soon ??= setImmediate(() => this.#advance());
@@ -150,7 +153,7 @@ class Keeper {
       this.#interrupt(held, ending, { code: "claim_superseded", detail: reason });
     }
     if (!held.stop) return;
-    if (time >= Math.min(held.stop.until, held.limitAt + maxGrace)) this.#end(held, held.stop.ending, held.stop.problem);
+    if (time >= Math.min(held.stop.until, held.limitAt + maxGrace)) this.#end(held, held.decided ?? held.stop.ending, held.stop.problem);
     if (time < held.stop.until) return;
     if (this.#data.grace > 0) this.#warn(`the handler of ${describe(held.claim)} has not ended in its grace period, and loses its slot`);
     this.#running.delete(held.key);
