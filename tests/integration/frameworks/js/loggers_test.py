@@ -17,4 +17,4 @@ def test_a_failed_attempt_is_an_error_with_name_and_stack_that_has_passed_the_ma
     assert re.search(rf"{level}.*\(calculate\) failed: RangeError: division by zero", said), said
     assert "at divide" in said and "the token is ***" in said, said
     assert ("the token is ***" in stored) == is_stored, stored
-    assert "hunter2" not in said + stored
+    assert "hunter2" not in said + stored and "a field with secrets" not in said + stored

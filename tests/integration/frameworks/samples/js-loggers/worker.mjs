@@ -25,7 +25,8 @@ const loggers = {
 };
 
 function divide() {
-  throw new RangeError("division by zero", { cause: new Error("the token is hunter2") });
+  const error = new RangeError("division by zero", { cause: new Error("the token is hunter2") });
+  throw Object.assign(error, { request: "a field with secrets" });
 }
 
 const app = new App({ logger: loggers[process.argv[2]]() });

@@ -1,12 +1,13 @@
 import { Module } from "@nestjs/common";
 import { Pool } from "pg";
-import { Baton } from "./baton.js";
+import { BatonModule } from "./baton.js";
 import { MailController } from "./mail.controller.js";
 import { MailService } from "./mail.service.js";
 
 @Module({
+  imports: [BatonModule],
   controllers: [MailController],
-  providers: [Baton, MailService, { provide: Pool, useFactory: () => new Pool({ connectionString: process.env.DATABASE_URL }) }],
+  providers: [MailService, { provide: Pool, useFactory: () => new Pool({ connectionString: process.env.DATABASE_URL }) }],
 })
 export class AppModule {
   constructor(private readonly pool: Pool) {}
