@@ -1,6 +1,7 @@
 """The exceptions that end an attempt in a particular way."""
 
 import traceback
+from types import TracebackType
 
 from .errors import ChildFailed, is_memory_full
 from .values import Duration, seconds_left
@@ -44,6 +45,15 @@ def decisive(error: BaseException) -> BaseException:
     return max(map(decisive, error.exceptions),
                key=lambda each: (isinstance(each, (GiveUp, ChildFailed)), isinstance(each, Exception), not isinstance(each, Postpone),
                                  not is_memory_full(each)))
+
+
+def outside_frames(error: BaseException) -> TracebackType | None:
+    """The traceback without this package's frames. Their variables hold arguments under names that an error tracker does not scrub."""
+    outside = None
+    for frame, line in reversed(list(traceback.walk_tb(error.__traceback__))):
+        if not str(frame.f_globals.get("__package__")).startswith("baton_client"):
+            outside = TracebackType(outside, frame, -1, line or 0)
+    return outside
 
 
 def summary_of(error: BaseException) -> str:

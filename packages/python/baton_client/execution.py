@@ -10,11 +10,12 @@ import threading
 import traceback
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import contextmanager
+from types import TracebackType
 from typing import Any
 
 from .endings import Stopped
 from .errors import TaskFailed
-from .running.claim import Claim, Operation
+from .running.claim import Claim, Frame, Operation
 from .running.connections import renew_async_connections, renew_connections
 from .running.context import Reporter
 from .running.handler import Handler
@@ -22,6 +23,8 @@ from .worker.messages import Failure
 from .workflows.job import Application, Execution, Job, running_job
 
 _STOP_SIGNAL = getattr(signal, "SIGURG", None)  # Applications leave it alone, and it does nothing by default.
+# Libraries such as psycopg cancel their work only for a KeyboardInterrupt. A plain Stopped must not be one: it would end a shared loop.
+_Interruption = type("Stopped", (Stopped, KeyboardInterrupt), {})
 
 
 class WorkerExecution(Execution):
@@ -54,11 +57,14 @@ class WorkerExecution(Execution):
 
     def tell(self, failure: Failure, handler: Handler | None) -> None:
         """Tells the application about an attempt that was stopped, or whose process is gone."""
-        error, self.lost = TaskFailed(failure.reason, reason=failure.reason), True
-        if failure.traceback:
-            error.add_note(failure.traceback.rstrip())
-        running_job.set(job := Job(self, handler or Handler(lambda claim: None, self.claim.queue, False, False)))
-        self.log_failure(failure.attempt, failure.reason, error)
+        error = TaskFailed(f"task {self.claim.task_type or self.claim.task_name}: {failure.reason}", reason=failure.reason)
+        if failure.stop:
+            error.__traceback__ = _traceback_of(failure.stop["frames"])
+            if failure.stop["reason"]:
+                error.add_note(failure.stop["reason"].rstrip())
+        self.lost, handler = True, handler or Handler(lambda claim: None, self.claim.queue, False, False)
+        running_job.set(job := Job(self, handler))
+        self.log_failure(handler, failure.attempt, failure.reason, error)
         if failure.is_last:
             self.call_last_failure_hooks(job, error)
 
@@ -104,7 +110,16 @@ class WorkerExecution(Execution):
             self._place.cancel()
         elif self._place and self.stopped:
             self._place = None
-            raise Stopped
+            raise _Interruption
+
+
+def _traceback_of(frames: list[Frame]) -> TracebackType | None:
+    """Makes a real traceback of the frames of another process, because error trackers read nothing else."""
+    made = None
+    for file, line, function, module in reversed(frames):
+        code = compile("sys._getframe()", file, "eval").replace(co_name=function)
+        made = TracebackType(made, eval(code, {"sys": sys, "__name__": module}, {}), -1, line)
+    return made
 
 
 def _leave_fork(error: BaseException | None) -> None:

@@ -215,12 +215,18 @@ def load(target: str, is_child: bool = False) -> Callable[[socket.socket, socket
     return serve
 
 
+def _refuse_breakpoint(*_: object, **__: object) -> None:
+    raise invalid("breakpoint() has no terminal in this process: start the worker with --single-process")
+
+
 def main() -> None:
     work, control, lifeline = map(int, sys.argv[2:])
     for descriptor in (work, control, lifeline):
         os.set_inheritable(descriptor, False)
     die_with_supervisor(lifeline)
     leave_signals_to_supervisor()
+    if sys.breakpointhook is sys.__breakpointhook__ and not os.environ.get("PYTHONBREAKPOINT"):
+        sys.breakpointhook = _refuse_breakpoint
     # What a handler forks must not write to the supervisor.
     os.register_at_fork(after_in_child=lambda: (running_job.set(None), running_context.set(None), handler_sends.set(None)))
     serve = load(sys.argv[1], is_child=True)

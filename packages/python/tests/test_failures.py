@@ -80,8 +80,8 @@ def test_after_a_crash_or_a_time_limit_the_next_process_logs_the_cause_and_calls
     fails(program.send("overrun", timeout=0.5), "timeout")
     stop(worker)
     crashed = "the handler's process was killed by signal 9 (Killed)"
-    assert program.notes("last") == [["crash", {"order": 7}, 2, "TaskFailed", crashed],
-                                     ["overrun", {}, 1, "TaskFailed", "timeout after 0.5 s"]]
+    assert program.notes("last") == [["crash", {"order": 7}, 2, "TaskFailed", f"task crash: {crashed}"],
+                                     ["overrun", {}, 1, "TaskFailed", "task overrun: timeout after 0.5 s"]]
     errors = sorted(each for each in program.notes("error") if each[0].startswith("task"))
     assert [(message.split()[1], message.partition(": ")[2]) for message, _ in errors] == [
         ("crash", crashed), ("crash", crashed), ("overrun", "timeout after 0.5 s")]
@@ -169,6 +169,42 @@ def test_what_the_cluster_stores_obeys_the_levels_filters_and_formatter_of_the_a
     assert info["logs"][0] in ("app: using ***", '{"message": "using ***"}') and info["logs"][1] == "Traceback (most recent call last):"
     stored = json.dumps([info, run._backend.read(f"/tasks/{run.id}/checkpoint")])
     assert "second" in stored and "hunter2" not in stored
+
+
+@slow
+def test_an_application_that_has_set_up_only_its_own_logger_keeps_its_levels_and_masks_and_gets_the_failure(program):
+    program.write('''
+        def mask(word):
+            def replace(record):
+                record.msg, record.args = record.getMessage().replace(word, "***"), ()
+                return True
+            return replace
+
+        logging.getLogger("program").addHandler(handler := logging.FileHandler("app.log"))
+        handler.addFilter(mask("hunter2"))
+        logging.getLogger("payments").addFilter(mask("sesame"))
+
+        @task
+        def call(secrets):
+            logging.getLogger("library").info("a detail")
+            logging.getLogger("library").warning("sending %s", secrets)
+            raise ValueError(secrets)
+    ''')
+    program.work()
+    info = fails(program.send("call", {"secrets": "hunter2 sesame"}), "ValueError")
+    assert (info["logs"][0], info["reason"]) == ("WARNING library: sending *** ***", "ValueError: *** ***")
+    assert "has failed in attempt 1" in (program.folder / "app.log").read_text()
+
+
+@slow
+def test_the_handlers_that_libraries_give_their_own_loggers_are_no_logging_setup(program):
+    program.write('''
+        logging.getLogger("urllib3").addHandler(logging.NullHandler())
+        logging.getLogger("sentry_sdk.errors").addHandler(logging.StreamHandler())
+        task(name="chat")(lambda: (logging.getLogger("shop").info("a detail"), 1 / 0))
+    ''')
+    program.work()
+    assert fails(program.send("chat"), "Zero")["logs"][0] == "INFO shop: a detail"
 
 
 @slow

@@ -1,7 +1,9 @@
 """How many processes a worker has and when it replaces them, its health check, and its flags for development."""
 
 import http.client
+import os
 import re
+import signal
 import socket
 import subprocess
 import sys
@@ -88,6 +90,7 @@ def test_wrong_flags_are_refused_with_their_cause(program, output):
     program.write()
     with socket.create_server(("127.0.0.1", 0)) as taken:
         for flags, cause in [(["--max-memory-per-child=1GB"], "not a size"), (["--max-tasks-per-child=0"], "above 0"),
+                             (["--max-memory-per-child=200000"], "with a unit"),
                              (["--single-process", "--max-tasks-per-child=1"], "exclude"), (["--grace=soon"], "not a duration"),
                              (["--health=8080"], "HOST:PORT"), ([f"--health=127.0.0.1:{taken.getsockname()[1]}"], "in use")]:
             assert program.work(*flags).wait(PATIENCE) > 0
@@ -135,6 +138,29 @@ def test_reload_follows_each_edit_and_survives_a_syntax_error(program, output, c
     module.write_text("number = 2")
     program.await_notes("loaded", 2)
     assert program.send("version2").result(PATIENCE) != first and has_ended(first)
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
+def test_with_reload_a_signal_to_the_process_group_begins_the_drain_and_another_ctrl_c_ends_it(program, cleanup, number):
+    program.write(COUNTED)
+    command = [sys.executable, "-m", "baton_client", "work", "program", "--reload", "--drain=1h"]
+    watcher = cleanup.enter_context(subprocess.Popen(command, cwd=program.folder, process_group=0))
+    cleanup.callback(lambda: watcher.poll() is None and os.killpg(watcher.pid, signal.SIGKILL))
+    run = program.send("wait")
+    program.await_notes("waiting")
+    began = run.info().get("duration", 0)
+    os.killpg(watcher.pid, number)
+    wait_for(lambda: (info := run.info())["state"] != "claimed" or info.get("duration", 0) > began + 1.5)
+    assert run.info()["state"] == "claimed"
+    wait_for(lambda: watcher.poll() is not None or os.killpg(watcher.pid, signal.SIGINT))
+    assert run.status() == "PENDING"
+
+
+def test_a_breakpoint_in_a_child_process_names_the_flag_that_it_needs(program, monkeypatch):
+    monkeypatch.delenv("PYTHONBREAKPOINT", raising=False)
+    program.write("task(name='debug')(lambda: breakpoint())")
+    program.work()
+    fails(program.send("debug"), "--single-process")
 
 
 @pytest.mark.parametrize("definition", ["def", "async def"])

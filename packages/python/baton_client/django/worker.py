@@ -98,5 +98,5 @@ def _call(task: Task, claim: Claim) -> object:
 # An async task gets a process or thread too. Django runs its queries there, so that no two tasks share a connection.
 for name, found in discover_tasks(backend.checked_options.imports).items():
     app.internals.register(name, Handler(partial(_call, found), found.queue_name, is_async=False, keeps_result=True,
-                                         defaults=to_fields(backend.checked_options.of_tasks)))
+                                         defaults=to_fields(backend.checked_options.of_tasks), module=found.func.__module__))
 db.connections.close_all()

@@ -5,6 +5,8 @@ from typing import Literal, NamedTuple, Required, TypedDict
 
 from ..values import Object
 
+Frame = tuple[str, int, str, str]  # A place in a traceback: the file, the line, the function and the module.
+
 
 class Claim(NamedTuple):
     """The members of REST's claim that the package reads. Durations are in seconds. Nobody may change the dictionaries."""
@@ -37,6 +39,13 @@ class Claim(NamedTuple):
     attempt_limit: int | None = None
     max_grace: float = 0
 
+    def __repr__(self) -> str:
+        """Error trackers send the variables of each frame, and the payload may have secrets."""
+        return f"<claim of task {self.task_id}>"
+
+    def __sentry_repr__(self) -> str:
+        return repr(self)  # Sentry would list the items of a tuple.
+
     def has_steps(self) -> bool:
         return self.checkpoint.startswith('{"batonSteps":')
 
@@ -67,4 +76,6 @@ class Operation(TypedDict, total=False):
     grace: float
     signal: str
     children: bool
-    memoryFull: bool  # Only for the supervisor, which removes it.
+    # These two are only for the supervisor, which removes them.
+    memoryFull: bool
+    frames: list[Frame]

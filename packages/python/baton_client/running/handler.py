@@ -63,12 +63,13 @@ class Handler(NamedTuple):
     keeps_result: bool
     defaults: Object | None = None  # Options as REST names them, which the worker applies to a task that lacks them.
     bind: Callable[[Claim], Object] = arguments_of  # Makes `job.arguments`.
+    module: str = ""  # That of the user's function.
 
     @staticmethod
     def of(function: object, invoke: Callable[[Claim], Any], bind: Callable[[Claim], Object], queue: str, keeps_result: bool) -> Handler:
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise invalid(_NO_GENERATORS)
-        return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result, bind=bind)
+        return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result, None, bind, getattr(function, "__module__", ""))
 
     def may_repeat(self, claim: Claim) -> bool:
         """Tells whether the task's own limits allow another attempt. A claim does not have those of its queue."""

@@ -9,9 +9,19 @@ from ..values import logger
 _BEGIN, _END = "batonbegin ", " batonend"
 
 
+def all_loggers() -> list[logging.Logger]:
+    return [logging.root, *(each for each in logging.root.manager.loggerDict.copy().values() if isinstance(each, logging.Logger))]
+
+
 def handlers_of(source: object) -> list[logging.Handler]:
-    """A QueueHandler stands for the handlers of its listener, if it knows them."""
-    return [each for handler in getattr(source, "handlers", ()) for each in handlers_of(getattr(handler, "listener", None)) or [handler]]
+    """Leaves out the package's own. A QueueHandler stands for the handlers of its listener, if it knows them."""
+    return [each for handler in getattr(source, "handlers", ()) for each in handlers_of(getattr(handler, "listener", None)) or [handler]
+            if not isinstance(each, logging.NullHandler) and not type(each).__module__.startswith("baton_client.")]
+
+
+def receivers_of(source: logging.Logger) -> list[logging.Handler]:
+    """The application's handlers that get the records of a logger."""
+    return handlers_of(source) + (receivers_of(source.parent) if source.parent and source.propagate else [])
 
 
 def filtered(handler: logging.Filterer, record: logging.LogRecord) -> logging.LogRecord | None:
@@ -21,15 +31,15 @@ def filtered(handler: logging.Filterer, record: logging.LogRecord) -> logging.Lo
 
 
 def masked(text: str) -> str:
-    """Passes a text through the filters and formatters of all handlers, and leaves out what they write around a message."""
-    for source in [logging.root, *logging.root.manager.loggerDict.copy().values()]:
-        for handler in handlers_of(source):
+    """Passes a text through the filters and formatters of all loggers and handlers, and leaves out what they write around a message."""
+    for source in all_loggers():
+        for each in [source, *handlers_of(source)] if source.filters else handlers_of(source):
             with suppress(Exception):  # A formatter may need fields that only its own records have.
                 record = logger.makeRecord(logger.name, logging.ERROR, "", 0, _BEGIN + text + _END, (), None)
-                for each in (logger, handler):
-                    record = filtered(each, record) or record
+                for filterer in (logger, each):
+                    record = filtered(filterer, record) or record
                 text = _message_in(record.getMessage())
-                if _BEGIN in (line := handler.format(record)):
+                if isinstance(each, logging.Handler) and _BEGIN in (line := each.format(record)):
                     text = _message_in(line)
     return text
 

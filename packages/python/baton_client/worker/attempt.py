@@ -65,7 +65,7 @@ class Attempt:
         # When the handler is interrupted, when `verdict` is reported in any case, and when the handler counts as hung.
         self.stop_at = self.end_at = self.evict_at = math.inf
         self.verdict: Operation | None = None  # How the attempt ends, once it is being stopped.
-        self.traceback = ""
+        self.stop_report: Operation | None = None
         self.failure: Failure | None = None
         self.on_notice: Callable[[Attempt], None] = lambda notice: None
         self.handler, self.is_async = "", False
@@ -104,7 +104,7 @@ class Attempt:
             ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
         if not is_logged:
             is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
-            self.on_notice(self.notice(Failure(ending["reason"], self.traceback, is_last, self.claim.attempt)))
+            self.on_notice(self.notice(Failure(ending["reason"], is_last, self.claim.attempt, self.stop_report)))
 
     def notice(self, failure: Failure) -> "Attempt":
         """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""

@@ -22,8 +22,8 @@ Serve = Callable[[socket.socket, socket.socket], None]
 
 
 def _size(text: str) -> int:
-    if not (found := re.fullmatch(r"(\d+)\s*(?:([kmgt])(?:ib?)?|b)?", text.strip().lower())):
-        raise ArgumentTypeError(f"{text!r} is not a size: write a whole number of bytes, KiB, MiB, GiB or TiB, such as 512MiB")
+    if not (found := re.fullmatch(r"(\d+)\s*(?:([kmgt])(?:ib?)?|b)", text.strip().lower())):
+        raise ArgumentTypeError(f"{text!r} is not a size: write a whole number with a unit (B, KiB, MiB, GiB or TiB), such as 512MiB")
     return int(found[1]) << 10 * " kmgt".index(found[2] or " ")
 
 
@@ -62,8 +62,15 @@ def run_worker(flags: Namespace, load: Callable[[str], Serve]) -> None:
     serve, own = (load(flags.app), Process()) if flags.single_process else (None, None)
     supervisor = Supervisor(flags, lambda: own or ChildProcess(flags.app))
     loop = asyncio.SelectorEventLoop()  # The default loop of Windows cannot watch sockets.
+    signals: list[int] = []
+
+    def stop(number: int, _: object) -> None:
+        signals.append(number)
+        if not loop.is_closed():  # With --reload, the watcher adds a SIGTERM to what the whole process group has got.
+            loop.call_soon_threadsafe(supervisor.stop, not flags.reload or signals.count(signal.SIGINT) > 1)
+
     for number in (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: loop.is_closed() or loop.call_soon_threadsafe(supervisor.stop))
+        signal.signal(number, stop)
 
     def supervise() -> None:
         with asyncio.Runner(loop_factory=lambda: loop) as runner:

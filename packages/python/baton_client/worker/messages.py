@@ -36,9 +36,9 @@ class Up(NamedTuple):
 class Failure(NamedTuple):
     """How an attempt has failed whose runner could not log that itself."""
     reason: str
-    traceback: str
     is_last: bool
     attempt: int
+    stop: Operation | None = None  # The report of a handler that was stopped.
 
 
 class Assign(NamedTuple):
@@ -69,7 +69,10 @@ class Blocked(NamedTuple):
 
 
 class Report(NamedTuple):
-    """Output, progress or the end of an attempt. An attempt that was stopped ends with `cutOff`, and has its traceback as the reason."""
+    """Output, progress or the end of an attempt.
+
+    An attempt that was stopped ends with `cutOff` and `frames`. If it has raised another error, the reason is that error's traceback.
+    """
     token: str
     operation: Operation
 

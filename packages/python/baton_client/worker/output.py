@@ -8,9 +8,9 @@ from contextvars import ContextVar
 from typing import Any, TextIO
 
 from ..running.context import running_context
-from ..running.masking import filtered, handlers_of
+from ..running.masking import all_loggers, filtered, handlers_of, masked, receivers_of
 from ..values import logger
-from .console import Console, log_to_stderr
+from .console import log_to_stderr
 
 _copied_at = ContextVar("baton_copied_at", default=0.0)
 
@@ -42,12 +42,9 @@ class _TaskLog(logging.Handler):
 
     def _line_for(self, record: logging.LogRecord) -> str | None:
         """If the application has handlers for the record's logger, they decide whether it is stored, and in which form."""
-        source: logging.Logger | None = logging.getLogger(record.name)
-        handlers: list[logging.Handler] = []
-        while source:
-            handlers += [each for each in handlers_of(source) if not isinstance(each, (_TaskLog, Console, logging.NullHandler))]
-            source = source.parent
-        for handler in sorted(handlers, key=lambda each: not each.formatter) or [self]:
+        if not (handlers := receivers_of(logging.getLogger(record.name))):
+            return f"{record.levelname} {record.name}: {masked(self.format(record))}"
+        for handler in sorted(handlers, key=lambda each: not each.formatter):
             if record.levelno >= handler.level and (passed := filtered(handler, record)):
                 return handler.format(passed) if handler.formatter else f"{passed.levelname} {passed.name}: {self.format(passed)}"
         return None
@@ -61,9 +58,21 @@ def capture_streams() -> None:
             setattr(sys, name, _Tee(stream))
 
 
+def _has_logging_setup() -> bool:
+    """Django and Sentry give their own loggers handlers in any application."""
+    settings = getattr(sys.modules.get("django.conf"), "settings", None)
+    if settings is not None and settings.configured and settings.LOGGING:
+        return True
+    return any(handlers_of(each) for each in all_loggers() if each.name.partition(".")[0] not in ("django", "sentry_sdk"))
+
+
 def capture_logging() -> None:
     """Call it after importing the app, so that its own logging setup stands."""
-    log_to_stderr(logging.INFO if logging.root.level == logging.WARNING else None)
+    if not logging.root.handlers and logging.root.level == logging.WARNING:
+        if not _has_logging_setup():
+            logging.root.setLevel(logging.INFO)
+        logger.setLevel(logger.level or logging.INFO)
+    log_to_stderr(None)
     logging.root.addHandler(_TaskLog())
     logger.disabled = False  # By default, dictConfig() disables each logger that exists, and this one is older than the app.
     capture_streams()  # The app may have opened them anew.

@@ -135,7 +135,9 @@ class Supervisor:
         if failure:
             raise invalid(failure)
 
-    def stop(self) -> None:
+    def stop(self, may_end_drain: bool = True) -> None:
+        if self._stopping and not may_end_drain:
+            return
         drain = 0 if self._stopping else self._flags.drain
         self._stopping, self._drain_until = True, min(self._drain_until, monotonic() + drain)
         logger.info("stopping: %d running tasks have %g s to finish", len(self._running), drain)
@@ -192,7 +194,7 @@ class Supervisor:
                     return self._end(attempt, {"op": "fail", "reason": "too many attempts were interrupted", "dead": True})
             if attempt.claim.expiries and (key := (attempt.id, attempt.claim.expiries)) not in self._interruptions:
                 self._interruptions.append(key)
-                self._waiting.append(attempt.notice(Failure(_INTERRUPTED, "", False, attempt.claim.attempt - 1)))
+                self._waiting.append(attempt.notice(Failure(_INTERRUPTED, False, attempt.claim.attempt - 1)))
             self._waiting.append(attempt)
             self._start_waiting()
         else:
@@ -239,7 +241,7 @@ class Supervisor:
 
     def _on_ending(self, attempt: Attempt, process: Process, ending: Operation) -> None:
         if attempt.verdict and ending.get("cutOff"):
-            attempt.traceback, ending = ending["reason"], attempt.verdict
+            attempt.stop_report, ending = ending, attempt.verdict
             if isinstance(process, ChildProcess) and not process.shared:  # The claim is held until nothing of the attempt is left.
                 return self._pool.retire(process)
         del self._running[attempt.token]

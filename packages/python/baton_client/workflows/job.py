@@ -7,6 +7,7 @@ import functools
 import inspect
 import itertools
 import json
+import logging
 import re
 import threading
 import traceback
@@ -16,12 +17,12 @@ from contextvars import ContextVar, copy_context
 from datetime import datetime
 from typing import Any, Protocol, cast, overload
 
-from ..endings import Postpone, decisive
+from ..endings import Postpone, decisive, outside_frames
 from ..errors import BatonError, ClaimLost, invalid
 from ..running.claim import Claim, Operation
 from ..running.context import Context, Reporter, running_context
 from ..running.handler import ENQUEUED_HEADER, Handler, failure_of, is_last_failure
-from ..running.masking import masked
+from ..running.masking import masked, receivers_of
 from ..sending.call import Call, R
 from ..sending.handler_sends import HandlerSends, handler_sends, postpones_for_memory
 from ..sending.hooks import Hooks
@@ -251,12 +252,14 @@ class Execution(Context):
                 return {"op": "release", "delay": _MEMORY_FULL_DELAY, "memoryFull": True}
             self.log(masked(text := "".join(traceback.format_exception(raised))))
             if self.stopped:
-                return {"op": "fail", "reason": text, "cutOff": True}
+                frames = [(each.f_code.co_filename, line, each.f_code.co_name, str(each.f_globals.get("__name__")))
+                          for each, line in traceback.walk_tb(outside_frames(raised))]
+                return {"op": "fail", "reason": text if isinstance(raised, Exception) else "", "cutOff": True, "frames": frames}
             if isinstance(raised, self.passed_on):
                 raise
             ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
             if not self.is_failure_logged and not (self.lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
-                (copy_context() if inside is None else inside).run(self.log_failure, job.attempt, ending["reason"], raised)
+                (copy_context() if inside is None else inside).run(self.log_failure, handler, job.attempt, ending["reason"], raised)
             is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
             if is_last and self._app.last_failure_hooks and not self.lost:
                 if handler.is_async:  # A plain hook may block, or use Django's ORM.
@@ -269,11 +272,13 @@ class Execution(Context):
             running_context.reset(outer_context)
             handler_sends.reset(outer_sends)
 
-    def log_failure(self, attempt: int, reason: str, error: BaseException) -> None:
-        """Call it in a context of its own."""
+    def log_failure(self, handler: Handler, attempt: int, reason: str, error: BaseException) -> None:
+        """Call it in a context of its own. An application may have set up only the loggers of its own modules."""
         running_context.set(None)  # The task's log already has the traceback.
-        logger.error("task %s (id %s) has failed in attempt %d: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
-                     attempt, reason, exc_info=error)
+        own = logging.getLogger(handler.module)
+        source = own if not receivers_of(logger) and receivers_of(own) and own.isEnabledFor(logging.ERROR) else logger
+        source.error("task %s (id %s) has failed in attempt %d: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
+                     attempt, reason, exc_info=(type(error), error, outside_frames(error)))
 
     def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
         for hook in self._app.last_failure_hooks:

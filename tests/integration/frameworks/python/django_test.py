@@ -49,6 +49,23 @@ def test_later_tasks_succeed_after_the_database_has_dropped_the_connection(site,
     assert [site.outcome(site.send(task)) for _ in range(3)] == ["done"] * 3
 
 
+def test_a_query_ends_with_the_attempt_that_is_stopped(site, database):
+    site.edit("mysite/worker.py", '"tasks"', '"probes"')
+    site.worker()
+    assert site.result(site.send("query")) == ["Ada"]
+    assert site.outcome(site.send("query", {"sql": "SELECT pg_sleep(999)"}, executionTimeout="1s")) == "dead"
+    assert "active" not in database.connections()
+
+
+@pytest.mark.parametrize("setup, stored", [({}, True), ({"version": 1, "disable_existing_loggers": False}, False)])
+def test_the_root_logger_is_lowered_to_info_only_in_a_project_without_the_setting_logging(site, setup, stored):
+    with open(site.folder / "mysite/settings.py", "a") as settings:
+        print(f"LOGGING = {setup}", file=settings)
+    site.edit("mysite/worker.py", '"tasks"', '"probes"')
+    site.worker()
+    assert site.result(site.send("logs_details")) == stored
+
+
 @pytest.mark.parametrize("command, summary", [("python3 manage.py test shop", "Ran 1 test"),
                                               ("pytest --ds mysite.settings shop/tests.py with_pytest.py", "7 passed")],
                          ids=["TestCase", "pytest-django"])

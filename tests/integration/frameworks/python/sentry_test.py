@@ -1,4 +1,6 @@
 """What Sentry's SDK for Python reports of a worker. It sends its last events as the worker ends, so the cases count after that."""
+import json
+
 import pytest
 
 from tests.integration.frameworks.sentry_receiver import exception_of, text_of
@@ -35,6 +37,23 @@ def test_a_crash_and_a_stop_at_the_time_limit_are_one_event_with_the_name_and_th
     assert worker.terminate() == 0
     event, = sentry.events
     assert event["level"] == "error" and task in text_of(event) and cause in text_of(event)
+    assert task in event["exception"]["values"][-1]["value"]  # Sentry groups events without frames by this text.
+
+
+@pytest.mark.parametrize("task", ["hang", "hang_async"])
+def test_a_stop_at_the_time_limit_has_the_frames_in_which_the_handler_stood(site, sentry, task):
+    site.worker()
+    assert site.outcome(site.send(task, executionTimeout="1s")) == "dead"
+    sentry.await_events(1)
+    first, *_, last = sentry.events[0]["exception"]["values"][-1]["stacktrace"]["frames"]
+    assert (first["module"], first["function"], last["function"]) == ("shop", task, "wait") and "Event().wait()" in first["context_line"]
+
+
+def test_an_argument_that_sentry_scrubs_is_in_no_other_frame(site, sentry):
+    site.worker()
+    assert site.outcome(site.send("log_in", {"password": "hunter2"})) == "dead"
+    sentry.await_events(1)
+    assert "password" in json.dumps(sentry.events) and "hunter2" not in json.dumps(sentry.events)
 
 
 def test_an_event_has_the_user_of_its_own_task_and_of_no_other(site, sentry):

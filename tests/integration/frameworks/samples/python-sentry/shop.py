@@ -1,4 +1,5 @@
 """Tasks that end in each way."""
+import asyncio
 import os
 import signal
 import threading
@@ -28,6 +29,16 @@ def divide_in_a_step():
 def fail_for(user: str):
     sentry_sdk.set_user({"id": user})
     raise PermissionError
+
+
+@app.task
+def log_in(password: str):
+    current_job().step("check", lambda: 1 / 0)
+
+
+@app.task
+async def hang_async():
+    await asyncio.Event().wait()
 
 
 @app.task

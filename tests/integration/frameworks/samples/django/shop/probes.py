@@ -1,4 +1,6 @@
 """Tasks that use the database in the two ways that Django has."""
+import logging
+
 from asgiref.sync import sync_to_async
 from django.db import connection
 from mysite.baton import app
@@ -8,6 +10,11 @@ def first_column(sql):
     with connection.cursor() as cursor:
         cursor.execute(sql)
         return [row[0] for row in cursor.fetchall()]
+
+
+@app.task
+def logs_details():
+    return logging.getLogger("library").isEnabledFor(logging.INFO)
 
 
 @app.task
