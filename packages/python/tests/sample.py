@@ -19,6 +19,7 @@ if Path("broken").exists():
 for name in ("apart", "joined"):
     logging.getLogger(name).addHandler(logging.StreamHandler())
 logging.getLogger("apart").propagate = False
+logging.root.setLevel(logging.INFO)
 socket.setdefaulttimeout(0.001 if Path("impatient").exists() else None)
 
 app = App()

@@ -3,6 +3,7 @@
 import contextvars
 import importlib
 import json
+import logging
 import sys
 from unittest import mock
 
@@ -10,7 +11,7 @@ import pytest
 
 from baton_client import App, GiveUp, Postpone, current_job
 from programs import TRACKER, fails, stop
-from support import PATIENCE
+from support import PATIENCE, wait_for
 
 slow = pytest.mark.slow
 LAST_FAILURE = '''
@@ -104,6 +105,45 @@ def test_after_a_worker_is_killed_the_next_worker_logs_that_once(program):
 
 
 @slow
+def test_a_later_worker_does_not_log_an_old_kill_again(program):
+    program.write(TRACKER, '''
+        @task
+        def nap():
+            note("running")
+            if current_job().attempt == 1:
+                wait_until("never")
+            if not Path("go").exists():
+                raise Postpone(0.1)
+    ''')
+    first, run = program.work("--lease=3s"), program.send("nap")
+    program.await_notes("running")
+    first.kill()
+    second = program.work()
+    program.await_notes("running", 3)
+    stop(second)
+    (program.folder / "go").touch()
+    third = program.work()
+    run.wait(PATIENCE)
+    stop(third)
+    assert len(program.notes("error")) == 1
+
+
+@slow
+@pytest.mark.parametrize("definition", ["def", "async def"])
+@pytest.mark.parametrize("slow_part", ["app.on_last_failure(lambda job, error: (dawdle(), note('last', repr(error))))",
+                                       "logging.getLogger('baton_client').addFilter(lambda each: not each.exc_info or dawdle() or True)\n"
+                                       "app.on_last_failure(lambda job, error: note('last', repr(error)))"], ids=["hook", "logging"])
+def test_a_failure_is_reported_before_slow_logging_and_hooks_which_outlast_the_time_limit(program, definition, slow_part):
+    program.write(f"dawdle = lambda: wait_until('go')\n{slow_part}\n@task\n{definition} refuse():\n    raise GiveUp('no')")
+    worker = program.work("--grace=0")
+    assert fails(program.send("refuse", timeout=0.5, attempts=3), "no")["attempts"] == 1
+    clock = program.send("pid", delay=1, queue=(other := f"{worker.pid}-clock"))  # The cluster's clock shows that the limit is over.
+    wait_for(lambda: clock._backend.read(f"/queues/{other}")["ready"])
+    (program.folder / "go").touch()
+    assert program.await_notes("last") == [["GiveUp('no')"]]
+
+
+@slow
 @pytest.mark.parametrize("flags", [[], ["--threads"]])
 def test_the_hook_for_the_last_failure_knows_the_limit_of_the_queue_and_that_a_step_resets_the_count(program, output, flags):
     program.write(LAST_FAILURE, '''
@@ -118,9 +158,10 @@ def test_the_hook_for_the_last_failure_knows_the_limit_of_the_queue_and_that_a_s
                 job.step("progress", int)
             raise ValueError("no")
     ''')
-    program.work(*flags)
+    worker = program.work(*flags)
     fails(program.send("always", attempts=None), "no")
     fails(program.send("stepwise", attempts=2), "no")
+    stop(worker)
     assert program.notes("last") == [["always", {}, 5, "ValueError", "no"], ["stepwise", {}, 3, "ValueError", "no"]]
     assert output().count("OSError: a broken hook") == 2
 
@@ -157,18 +198,69 @@ def test_what_the_cluster_stores_obeys_the_levels_filters_and_formatter_of_the_a
             logging.debug("a detail")
             logging.info("noise")
             logging.getLogger("shop").info("using %s", "hunter2")
-            try:
-                current_job().step("first", refuse)
-            except ValueError:
-                current_job().step("second", int)
             refuse()
     ''')
     program.work()
-    info = fails(run := program.send("log_in"), "wrong")
+    info = fails(program.send("log_in"), "wrong")
     assert info["reason"] == 'ValueError: the token "***"\nis wrong'
     assert info["logs"][0] in ("app: using ***", '{"message": "using ***"}') and info["logs"][1] == "Traceback (most recent call last):"
-    stored = json.dumps([info, run._backend.read(f"/tasks/{run.id}/checkpoint")])
-    assert "second" in stored and "hunter2" not in stored
+    assert "hunter2" not in json.dumps(info)
+
+
+@slow
+@pytest.mark.parametrize("start, stored", [("listener.start()", ["INFO root: using ***"]), ("del listener", [])])
+def test_behind_a_queue_the_handlers_of_its_listener_decide_and_without_one_no_record_is_stored(program, start, stored):
+    program.write(f'''
+        import logging.handlers, queue
+
+        def mask(record):
+            record.msg, record.args = record.getMessage().replace("hunter2", "***"), ()
+            return True
+
+        handler, records = logging.FileHandler("app.log"), queue.Queue()
+        handler.setLevel(logging.INFO)
+        handler.addFilter(mask)
+        listener = logging.handlers.QueueListener(records, handler, respect_handler_level=True)
+        {start}
+        logging.root.addHandler(logging.handlers.QueueHandler(records))
+        logging.root.setLevel(logging.DEBUG)
+        task(name="chat")(lambda: (logging.root.debug("a detail"), logging.root.info("using hunter2"), 1 / 0))
+    ''')
+    program.work()
+    logs = fails(program.send("chat"), "Zero")["logs"]
+    assert logs[:logs.index("Traceback (most recent call last):")] == stored
+
+
+def test_masking_does_not_change_the_error_that_a_replay_raises(app, recorder, caplog):
+    def mask(record):
+        record.msg = record.msg.replace("4242", "****")
+        return True
+
+    @app.task
+    def pay():
+        try:
+            current_job().step("charge", mock.Mock(side_effect=ValueError("card 4242")))
+        except ValueError as error:
+            current_job().sleep("pause", 0)
+            return str(error)
+
+    with mock.patch.object(caplog.handler, "filters", [mask]):
+        run = pay.send()
+        recorder.drain()
+    assert run.result() == "card 4242"
+
+
+@pytest.mark.parametrize("key", [lambda record: (record.name, record.levelno), lambda record: None], ids=["duplicates", "rate"])
+def test_masking_does_not_use_up_what_a_filter_lets_pass(app, recorder, caplog, key):
+    class Once(logging.Filter):
+        def filter(self, record):
+            return key(record) not in self.seen and not self.seen.add(key(record))
+
+    (once := Once()).seen = set()
+    with mock.patch.object(caplog.handler, "filters", [once]):
+        app.task(name="divide", attempts=1)(lambda: 1 / 0).send()
+        recorder.drain()
+    assert [record.exc_info[0] for record in caplog.records] == [ZeroDivisionError]
 
 
 @slow
