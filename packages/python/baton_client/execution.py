@@ -9,19 +9,20 @@ import sys
 import threading
 import traceback
 from collections.abc import Callable, Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from types import TracebackType
 from typing import Any
 
 from .endings import Stopped
-from .errors import TaskFailed
+from .errors import BatonError, TaskFailed
 from .running.claim import Claim, Frame, Operation
 from .running.connections import renew_async_connections, renew_connections
 from .running.context import Reporter
 from .running.handler import Handler
-from .worker.messages import Failure
+from .worker.messages import INTERRUPTED, Failure
 from .workflows.job import Application, Execution, Job, running_job
 
+_PAGES_MAX = 5
 _STOP_SIGNAL = getattr(signal, "SIGURG", None)  # Applications leave it alone, and it does nothing by default.
 # Libraries such as psycopg cancel their work only for a KeyboardInterrupt. A plain Stopped must not be one: it would end a shared loop.
 _Interruption = type("Stopped", (Stopped, KeyboardInterrupt), {})
@@ -57,6 +58,8 @@ class WorkerExecution(Execution):
 
     def tell(self, failure: Failure, handler: Handler | None) -> None:
         """Tells the application about an attempt that was stopped, or whose process is gone."""
+        if failure.reason == INTERRUPTED and self._is_interruption_old():
+            return
         error = TaskFailed(f"task {self.claim.task_type or self.claim.task_name}: {failure.reason}", reason=failure.reason)
         if failure.stop:
             error.__traceback__ = _traceback_of(failure.stop["frames"])
@@ -67,6 +70,22 @@ class WorkerExecution(Execution):
         self.log_failure(handler, failure.attempt, failure.reason, error)
         if failure.is_last:
             self.call_last_failure_hooks(job, error)
+
+    def _is_interruption_old(self) -> bool:
+        """A claim only counts the interruptions. If the claim before it has ended in good order, they were logged then."""
+        last = ""
+        with suppress(BatonError):  # A worker need not have the right `look`.
+            for change in self.sender.backend.read_pages(f"/tasks/{self.claim.task_id}/history", "events", _PAGES_MAX, limit=1000):
+                if change["cause"] == "granted" and change.get("token") == self.claim.token:
+                    return last in ("nack", "released", "postponed", "suspended")
+                if change.get("from") == "claimed" != change.get("to") and change["cause"] not in ("undelivered", "unreachable"):
+                    last = change["cause"]
+        return False
+
+    def announce(self, ending: Operation) -> None:
+        early = ending.copy()
+        early["isEarly"] = True
+        self.reporter.progress(self.claim, early)
 
     def call_hook(self, hook: Callable[[], object]) -> None:
         renew_connections()  # The failure may have broken a connection that the hook needs.

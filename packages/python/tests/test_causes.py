@@ -22,6 +22,19 @@ class Refuser(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.0 %d Status\r\n\r\n%b" % (status, json.dumps(answer).encode()))
 
 
+def test_an_empty_answer_of_another_server_fails_at_once():
+    class Silent(Refuser):
+        def do_POST(self):
+            self.rfile.read(int(self.headers["Content-Length"]))
+            self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n")
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Silent) as server, mock.patch.object(cluster, "pause_after", return_value=3600):
+        threading.Thread(target=server.handle_request).start()
+        with contextlib.closing(App(f"127.0.0.1:{server.server_port}")) as app, pytest.raises(BatonError) as refusal:
+            app.declare(name="task")(lambda: None).send()
+    assert refusal.value.cause == "wrong_address"
+
+
 @pytest.fixture(params=["request", "item of a list"])
 def send_refused(request):
     """A function that sends a task to a server which answers with the given problem. The sender has no time for a second try."""

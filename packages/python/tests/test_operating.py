@@ -86,6 +86,16 @@ def test_a_process_is_replaced_after_a_task_that_leaves_it_too_large(program, fl
     wait_for(lambda: has_ended(grown))
 
 
+@pytest.mark.parametrize("kills", [2, 3])
+def test_a_process_that_is_killed_while_it_starts_is_started_again_twice(program, output, kills):
+    program.write(f"note('import')\nif len(Path('journal').read_text().split()) <= {kills}:\n    os.kill(os.getpid(), signal.SIGKILL)")
+    worker = program.work()
+    if kills == 2:
+        assert program.send("pid").result(PATIENCE)
+    else:
+        assert worker.wait(PATIENCE) == 1 and "does not start: its process was killed by signal 9" in output()
+
+
 def test_wrong_flags_are_refused_with_their_cause(program, output):
     program.write()
     with socket.create_server(("127.0.0.1", 0)) as taken:

@@ -179,3 +179,9 @@ def test_answers_may_be_error_pages_chunked_or_ended_by_closing(cleanup):
                 assert b"GET /baton/api/v1/tasks/7 " in connection.recv(4096)
                 connection.sendall(answer)
         assert statuses.result(PATIENCE) == "AB"
+
+
+def test_a_handler_that_returns_a_run_has_its_id_as_the_result(app, recorder, echo):
+    run = app.task(name="forward")(lambda: echo.send(7)).send()
+    recorder.drain()
+    assert app.run(run.result()).result() == 7

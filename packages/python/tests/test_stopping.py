@@ -130,6 +130,27 @@ def test_nothing_is_left_of_what_a_stopped_attempt_has_started_but_an_earlier_at
     assert not has_ended(earlier)
 
 
+@pytest.mark.parametrize("crash", [False, True])
+def test_nothing_is_left_of_what_a_stopped_attempt_has_started_through_the_pool_of_an_earlier_one(program, crash):
+    program.write(OFFSPRING, '''
+        from concurrent.futures import ProcessPoolExecutor
+        from multiprocessing import get_context
+        pool = ProcessPoolExecutor(1, get_context("fork"))
+        task(name="warm")(lambda: pool.submit(int).result())
+
+        @task
+        def pooled(crash):
+            note("started", pool.submit(start, "timeout", "999", "sleep", "999").result(),
+                 pool.submit(start, "sleep", "999", start_new_session=True).result())
+            os._exit(3) if crash else time.sleep(999)
+    ''')
+    program.work()
+    program.send("warm").wait(PATIENCE)
+    fails(program.send("pooled", {"crash": crash}, timeout=1), "code 3" if crash else "timeout")
+    pids, = program.notes("started")
+    wait_for(lambda: all(map(has_ended, pids)))
+
+
 def test_as_the_first_process_of_a_container_the_worker_leaves_neither_programs_nor_zombies(program, cleanup):
     unshare = ["unshare", "--map-root-user", "--pid", "--kill-child", "--mount-proc"]
     if subprocess.run([*unshare, "true"]).returncode:

@@ -76,6 +76,7 @@ class Operation(TypedDict, total=False):
     grace: float
     signal: str
     children: bool
-    # These two are only for the supervisor, which removes them.
+    # These are only for the supervisor, which removes them.
     memoryFull: bool
     frames: list[Frame]
+    isEarly: bool  # The runner has yet to log this failure and to call the hooks. It then reports the failure again.

@@ -37,6 +37,10 @@ class Run(Generic[R]):
     def __post_init__(self) -> None:
         self._first_id = self.id
 
+    def __baton_json__(self) -> object:
+        """A handler may end with `return other.send(...)`."""
+        return self.id
+
     def info(self) -> Object:
         """Returns the task as the REST API shows it."""
         return block(self._backend.info(BLOCKING, block(self._find(BLOCKING))))

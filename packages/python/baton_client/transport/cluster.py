@@ -157,7 +157,7 @@ class Cluster:
                     self.reached = True
                     raise from_problem(cast(Problem, problem))
         except ValueError:
-            is_outage |= status < 300 and data[:1] in b"{"  # A proxy may have passed on only a part of Baton's answer.
+            is_outage |= status < 300 and data.startswith(b"{")  # A proxy may have passed on only a part of Baton's answer.
         if status == 413:
             raise BatonError(f"a proxy at {manager} refuses a request of {len(body)} bytes as too large", code="too_large")
         foreign = OutcomeUnknown(f"the answer of {manager} is not Baton's: status {status}, {data[:100].decode(errors='replace')!r}")

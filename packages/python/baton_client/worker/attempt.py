@@ -16,7 +16,7 @@ CLAIM_LOST = Problem(code=ClaimLost.code, detail="this attempt no longer holds i
 _CHECK_INTERVAL = 0.5
 _GRACE_MARGIN = 2  # For the kill and the report.
 _OLD_GRACE = 0.6  # A cluster without `maxGrace` ends a claim one second after its time limit.
-_NOTICE_TIMEOUT = 60
+NOTICE_TIMEOUT = 60
 _CHUNK_MIN, _CHUNK_MAX = 4096, 128 * 1024
 
 
@@ -67,6 +67,7 @@ class Attempt:
         self.verdict: Operation | None = None  # How the attempt ends, once it is being stopped.
         self.stop_report: Operation | None = None
         self.failure: Failure | None = None
+        self.is_telling = False  # The handler has failed, and its runner is logging that or calling hooks.
         self.on_notice: Callable[[Attempt], None] = lambda notice: None
         self.handler, self.is_async = "", False
         self.defaults: Object = {}
@@ -109,7 +110,7 @@ class Attempt:
     def notice(self, failure: Failure) -> "Attempt":
         """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
         notice = copy.copy(self)
-        notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", _NOTICE_TIMEOUT
+        notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", NOTICE_TIMEOUT
         notice.came_at = notice.end_at = notice.evict_at = math.inf
         notice.verdict = notice.ending = None
         notice.held = notice.is_async = False

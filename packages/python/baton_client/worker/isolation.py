@@ -75,17 +75,31 @@ def send_whole(channel: socket.socket, line: bytes) -> None:
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
 
 
-def mark_offspring(pid: int) -> int:
+def mark_offspring(pid: int, mark: int = 0) -> int:
     """Returns a mark that all processes have which `pid` starts from now on, whatever their session, parent or environment becomes.
 
     The mark is a random limit on file locks. Linux passes that limit on, but has not enforced it since version 2.4.
     """
-    mark = 2**60 + int.from_bytes(os.urandom(7))
+    mark = mark or 2**60 + int.from_bytes(os.urandom(7))
     if sys.platform == "linux":
         import resource
         with suppress(OSError, ValueError):
             resource.prlimit(pid, _RLIMIT_LOCKS, (mark, resource.RLIM_INFINITY))
     return mark
+
+
+def mark_helpers(runner: int, mark: int) -> None:
+    """An attempt may have used a pool that an earlier one started. Marks the others in the runner's session, and their descendants."""
+    family: dict[int, list[int]] = {}
+    helpers: list[int] = []
+    for stat in Path("/proc").glob("[0-9]*/stat"):
+        with suppress(OSError, ValueError):
+            parent, _, session = map(int, stat.read_bytes().rpartition(b")")[2].split()[1:4])
+            pid = int(stat.parent.name)
+            (helpers if session == runner != pid else family.setdefault(parent, [])).append(pid)
+    for pid in helpers:
+        mark_offspring(pid, mark)
+        helpers += family.pop(pid, [])
 
 
 def kill_marked(mark: int) -> None:

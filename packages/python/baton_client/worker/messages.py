@@ -9,6 +9,8 @@ from ..running.claim import Claim, Operation
 from ..transport.settings import Settings
 from ..values import Object, utf8
 
+INTERRUPTED = "its worker was killed, or has lost the cluster for longer than the lease"
+
 
 class HandlerInfo(NamedTuple):
     queue: str

@@ -1,14 +1,16 @@
 """Copies what a handler prints and logs into its task's log."""
 
+import gc
 import io
 import logging
 import sys
 import time
 from contextvars import ContextVar
+from logging.handlers import QueueHandler, QueueListener
 from typing import Any, TextIO
 
 from ..running.context import running_context
-from ..running.masking import all_loggers, filtered, handlers_of, masked, receivers_of
+from ..running.masking import all_loggers, filtered, masked, receivers_of, routes_of
 from ..values import logger
 from .console import log_to_stderr
 
@@ -42,11 +44,15 @@ class _TaskLog(logging.Handler):
 
     def _line_for(self, record: logging.LogRecord) -> str | None:
         """If the application has handlers for the record's logger, they decide whether it is stored, and in which form."""
-        if not (handlers := receivers_of(logging.getLogger(record.name))):
+        if not (routes := receivers_of(logging.getLogger(record.name))):
             return f"{record.levelname} {record.name}: {masked(self.format(record))}"
-        for handler in sorted(handlers, key=lambda each: not each.formatter):
-            if record.levelno >= handler.level and (passed := filtered(handler, record)):
-                return handler.format(passed) if handler.formatter else f"{passed.levelname} {passed.name}: {self.format(passed)}"
+        for route in sorted(routes, key=lambda each: not each[-1].formatter):
+            passed: logging.LogRecord | None = record
+            for handler in route:
+                passed = filtered(handler, passed) if passed and record.levelno >= handler.level else None
+            if passed and not isinstance(handler, QueueHandler):  # The masks of a listener in another process are unknown.
+                line = handler.format(passed) if handler.formatter else f"{passed.levelname} {passed.name}: {self.format(passed)}"
+                return masked(line) if any(each.formatter for each in route[:-1]) else line
         return None
 
 
@@ -63,7 +69,15 @@ def _has_logging_setup() -> bool:
     settings = getattr(sys.modules.get("django.conf"), "settings", None)
     if settings is not None and settings.configured and settings.LOGGING:
         return True
-    return any(handlers_of(each) for each in all_loggers() if each.name.partition(".")[0] not in ("django", "sentry_sdk"))
+    return any(routes_of(each) for each in all_loggers() if each.name.partition(".")[0] not in ("django", "sentry_sdk"))
+
+
+def _find_listeners() -> None:
+    """Only dictConfig() tells a QueueHandler its listener, and only from Python 3.12 on."""
+    for *_, handler in [route for source in all_loggers() for route in routes_of(source)]:
+        if isinstance(handler, QueueHandler):
+            listeners = (each for each in gc.get_objects() if issubclass(type(each), QueueListener) and each.queue is handler.queue)
+            setattr(handler, "listener", next(listeners, None))
 
 
 def capture_logging() -> None:
@@ -73,6 +87,7 @@ def capture_logging() -> None:
             logging.root.setLevel(logging.INFO)
         logger.setLevel(logger.level or logging.INFO)
     log_to_stderr(None)
+    _find_listeners()
     logging.root.addHandler(_TaskLog())
     logger.disabled = False  # By default, dictConfig() disables each logger that exists, and this one is older than the app.
     capture_streams()  # The app may have opened them anew.

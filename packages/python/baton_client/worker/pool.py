@@ -14,6 +14,7 @@ from .process import ChildProcess, Process
 
 _STARTS_AT_ONCE = 2 * (os.cpu_count() or 1)
 _START_TIMEOUT = 300
+_START_RETRIES = 2  # For a process that is killed, as for want of memory.
 
 
 class RunnerPool:
@@ -34,6 +35,7 @@ class RunnerPool:
         self._single: set[Process] = set()
         self._idle: list[Process] = []
         self._idle_deaths = 0  # Of runners that never had a task, since a task last ended.
+        self._killed_starts = 0  # Since a start last succeeded.
 
     def capacity(self) -> int:
         """How many tasks to claim. While one kind of runner starts, the other kind goes on, unless tasks would be given back for that."""
@@ -118,7 +120,9 @@ class RunnerPool:
                 self._withdraw(process)  # Its last message may have been that it is up.
                 if process in self._starting:
                     self._starting.remove(process)
-                    self._start_failed(f"its process {fate}")
+                    self._killed_starts += 1
+                    if "signal" not in fate or self._killed_starts > _START_RETRIES:
+                        self._start_failed(f"its process {fate}")
                 elif not process.tasks:  # An app that ends its process by itself must not be restarted in a tight loop.
                     self._idle_deaths += 1
                     if self._idle_deaths > self._slots + 1:
@@ -153,6 +157,7 @@ class RunnerPool:
             self._start_failed(message.problem)
         else:
             self._starting.discard(process)
+            self._killed_starts = 0
             if process.shared:
                 self._shared = process
             else:

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from ..errors import invalid
 from ..values import MIB
-from .isolation import kill_marked, mark_offspring
-from .messages import Assign, Begin, Message, from_line, to_line
+from .isolation import kill_marked, mark_helpers, mark_offspring
+from .messages import Assign, Begin, Lost, Message, from_line, to_line
 
 
 class Channel:
@@ -129,7 +129,14 @@ class ChildProcess(Process):
         self._mark = 0 if self.shared else mark_offspring(self.pid)
         super().run(task)
 
+    def tell(self, message: Message) -> None:
+        if isinstance(message, Lost) and message.stop and self._mark:  # A pool ends with its runner, and would leave orphans.
+            mark_helpers(self.pid, self._mark)
+        super().tell(message)
+
     def kill(self) -> None:
+        if self.unfinished and self._mark:
+            mark_helpers(self.pid, self._mark)
         with suppress(ProcessLookupError, PermissionError):
             os.killpg(self.pid, signal.SIGKILL)
         super().kill()

@@ -18,9 +18,9 @@ from ..sending.schedules import create_missing
 from ..transport.cluster import ANSWER_TIMEOUT, Cluster
 from ..values import logger
 from . import EXIT_TIMEOUT, UNSTARTED
-from .attempt import CLAIM_LOST, Attempt, Log
+from .attempt import CLAIM_LOST, NOTICE_TIMEOUT, Attempt, Log
 from .health import serve_health
-from .messages import Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
+from .messages import INTERRUPTED, Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import RunnerPool
 from .process import ChildProcess, Process
 from .session import Session
@@ -32,7 +32,6 @@ _PREFETCH_SPAN = 0.1  # As many tasks are claimed ahead as were finished in this
 _WAIT_MAX = 0.3  # For a slot. It is well within the second that the cluster adds to a time limit.
 _START_WAIT_MAX, _START_WAIT_SHARE = 10, 0.01  # For a process that is starting. The wait is a part of the time limit.
 _DAY = 86400
-_INTERRUPTED = "its worker was killed, or has lost the cluster for longer than the lease"
 
 
 def unknown_type_ending(claim: Claim, now: float, log: Log) -> Operation:
@@ -160,7 +159,7 @@ class Supervisor:
                 attempt.process.catch_up()
                 if not attempt.started:  # It never will, because its `start_by` has passed.
                     attempt.end_at, attempt.evict_at = now, math.inf
-            elif now >= self._drain_until and not attempt.verdict and not attempt.failure:
+            elif now >= self._drain_until and not (attempt.verdict or attempt.failure or attempt.is_telling):
                 self._interrupt(attempt, returned(attempt.claim))
             if attempt.verdict and now >= attempt.end_at and attempt.token in self._running:
                 attempt.end_at = math.inf
@@ -194,7 +193,7 @@ class Supervisor:
                     return self._end(attempt, {"op": "fail", "reason": "too many attempts were interrupted", "dead": True})
             if attempt.claim.expiries and (key := (attempt.id, attempt.claim.expiries)) not in self._interruptions:
                 self._interruptions.append(key)
-                self._waiting.append(attempt.notice(Failure(_INTERRUPTED, False, attempt.claim.attempt - 1)))
+                self._waiting.append(attempt.notice(Failure(INTERRUPTED, False, attempt.claim.attempt - 1)))
             self._waiting.append(attempt)
             self._start_waiting()
         else:
@@ -240,6 +239,10 @@ class Supervisor:
                 process.tell(Saved(number, CLAIM_LOST))
 
     def _on_ending(self, attempt: Attempt, process: Process, ending: Operation) -> None:
+        if ending.pop("isEarly", False):
+            attempt.is_telling, attempt.verdict, attempt.stop_at = True, None, monotonic() + NOTICE_TIMEOUT
+            attempt.end_at = attempt.evict_at = math.inf
+            return self._end(attempt, ending, is_logged=True)
         if attempt.verdict and ending.get("cutOff"):
             attempt.stop_report, ending = ending, attempt.verdict
             if isinstance(process, ChildProcess) and not process.shared:  # The claim is held until nothing of the attempt is left.
@@ -269,6 +272,8 @@ class Supervisor:
                 self._waiting.appendleft(attempt.notice(attempt.failure))
             elif ending.get("cutOff"):
                 self._log_instead(attempt, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")
+        elif attempt.is_telling and ending.get("cutOff"):
+            logger.error("task %s (id %s) has failed; telling that to the application was cut off", attempt.claim.task_type, attempt.id)
         elif attempt.held and not attempt.ending:
             attempt.end(ending, is_logged)
         self._session.report(attempt, more_soon=bool(self._waiting))

@@ -258,10 +258,12 @@ class Execution(Context):
             if isinstance(raised, self.passed_on):
                 raise
             ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
-            if not self.is_failure_logged and not (self.lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
-                (copy_context() if inside is None else inside).run(self.log_failure, handler, job.attempt, ending["reason"], raised)
             is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
-            if is_last and self._app.last_failure_hooks and not self.lost:
+            was_lost = self.lost
+            self.announce(ending)
+            if not self.is_failure_logged and not (was_lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
+                (copy_context() if inside is None else inside).run(self.log_failure, handler, job.attempt, ending["reason"], raised)
+            if is_last and self._app.last_failure_hooks and not was_lost:
                 if handler.is_async:  # A plain hook may block, or use Django's ORM.
                     await asyncio.to_thread(self.call_last_failure_hooks, job, raised)
                 else:
@@ -287,7 +289,10 @@ class Execution(Context):
             except Exception:
                 logger.exception("a hook for the last failure of task %s (id %s) has failed", job.name, job.id)
 
-    # A worker replaces these two.
+    # A worker replaces these three.
+
+    def announce(self, ending: Operation) -> None:
+        """Makes a failure final before logging and hooks, which may take any time."""
 
     def call_hook(self, hook: Callable[[], object]) -> None:
         if inspect.iscoroutine(outcome := hook()):

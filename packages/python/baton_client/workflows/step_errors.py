@@ -7,7 +7,6 @@ from typing import Any
 
 from ..endings import GiveUp, Postpone, Retry, summary_of
 from ..errors import BatonError
-from ..running.masking import masked
 from ..values import Object
 from .steps import Steps, wall_ms
 
@@ -26,7 +25,7 @@ class StepErrors:
 
     def add(self, step: Object, error: Exception) -> None:
         self._raised[step["name"]] = error
-        self._recent.append(dict(step, end=wall_ms(), error=masked(summary_of(error))[:_TEXT_MAX], raised=_describe(error)))
+        self._recent.append(dict(step, end=wall_ms(), error=summary_of(error)[:_TEXT_MAX], raised=_describe(error)))
 
     def add_gather(self, name: str, error: Exception) -> None:
         self._raised[name] = error
@@ -82,7 +81,7 @@ def _describe(error: Exception) -> Object:
     if isinstance(error, BatonError) and isinstance(error.cause, str):
         kept["cause"] = error.cause[:_TEXT_MAX]
     classes = [f"{kind.__module__}:{kind.__qualname__}" for kind in type(error).__mro__ if kind not in Exception.__mro__]
-    return {"name": type(error).__name__, "message": masked(str(error))[:_TEXT_MAX], "classes": classes, "fields": kept}
+    return {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "classes": classes, "fields": kept}
 
 
 def _loaded_class(path: str) -> type[Exception] | None:
