@@ -22,7 +22,7 @@ def page(status: int, body: str = "<html>", headers: str = "") -> bytes:
 
 STORED = page(200, '{"tasks": [{"taskId": "7"}]}')
 OTHER_SERVERS = {"404": page(404), "<html>": page(200), "302": page(302, "", "Location: /login\r\n"), "501": page(501),
-                 "hello": page(200, '{"hello": 1}'), "not HTTP.*SSH": b"SSH-2.0-OpenSSH\r\n"}
+                 "hello": page(200, '{"hello": 1}'), "200": page(200, ""), "not HTTP.*SSH": b"SSH-2.0-OpenSSH\r\n"}
 
 
 def serve(shop: Shop, answer: Callable[[], bytes | None], tls: ssl.SSLContext | None = None) -> str:

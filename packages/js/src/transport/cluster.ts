@@ -124,7 +124,7 @@ export class Cluster {
       }
       if (status === 413) return { problem: TOO_LARGE };
       const isOutage = status === 408 || status === 429 || (status >= 500 && status !== 501 && status !== 505);
-      const isCut = status < 300 && !isRecord(body) && "{".startsWith(text.slice(0, 1)); // A proxy may pass on a part of Baton's answer.
+      const isCut = status < 300 && !isRecord(body) && text.startsWith("{"); // A proxy may pass on a part of Baton's answer.
       const detail = `the answer (HTTP ${status}) is not from Baton's API: ${JSON.stringify(text.slice(0, 100))}`;
       return this.#failed(manager, detail, { outcomeUnknown: true }, !isOutage && !isCut);
     } catch (error) {
