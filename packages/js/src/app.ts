@@ -151,6 +151,7 @@ export class App {
   testing(options: { strict?: boolean | undefined } = {}): Testing {
     checkOptions(options, ["strict"]);
     if (this.#broker !== this.#rest) throw invalid("close the previous app.testing() first");
+    this.#handlers.definitions.check();
     const memory: MemoryBroker = new MemoryBroker(this.#handlers, options.strict === true, () => {
       if (this.#broker === memory) this.#broker = this.#rest;
     });

@@ -17,8 +17,12 @@ export class Definitions {
     this.#known.set(what, { queue, origin });
   }
 
-  beforeWork(): void {
+  check(): void {
     if (this.#ambiguous) throw invalid(`this app already has ${this.#ambiguous}, which a bundle has defined again, so it cannot work`);
+  }
+
+  beforeWork(): void {
+    this.check();
     this.#works = true;
   }
 }

@@ -230,6 +230,7 @@ test("a task that a bundle defines again can be sent, but no worker starts", asy
   assert.equal(testing.sent[0].queue, "letters");
   testing.close();
   assert.throws(() => app.work(), { message: /already has a task named 'send'/ });
+  assert.throws(() => app.testing(), { message: /already has a task named 'send'/ });
 });
 
 test("two tasks of one name in one module are refused, even behind the same wrapper", () => {

@@ -105,6 +105,15 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     assert.doesNotMatch(stored, /hunter2|details/);
   });
 
+  for (const [kind, setup] of Object.entries({
+    diverts: "process.stderr.write = () => true;",
+    buffers: "process.stderr.write = process.stderr.write.bind(process.stderr); process.stderr.cork();",
+  })) {
+    it(`stores the output of a wrapped stream that ${kind} it`, async () => {
+      assert.match((await logsOf(kind, setup)).stored, /token hunter2.*Error: declined\n +at .*charge/s);
+    });
+  }
+
   it("stores only what has passed the masking of a wrapped stream", async () => {
     const setup = `for (const stream of [process.stdout, process.stderr]) {
         const write = stream.write.bind(stream);

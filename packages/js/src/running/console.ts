@@ -13,6 +13,8 @@ export const unlogged = shared("unlogged", () => new WeakSet<object>());
 
 /** Bun's streams have a `write` of their own from the start. */
 const isWrapped = (stream: object) => Object.hasOwn(stream, "write") && !process.versions.bun;
+/** What a stream holds back while its reader is slow. */
+const bufferOf = (stream: object): { chunk: string | Uint8Array }[] => Reflect.get(stream, "writableBuffer") ?? [];
 export const hasWrappedStream = () => isWrapped(process.stdout) || isWrapped(process.stderr);
 
 /** `#printFunc` and `callConsole` belong to Deno's console. A function that an application has bound looks native, but has another name. */
@@ -28,12 +30,15 @@ export function outputOf(print: () => void): string {
   const restorers = [process.stdout, process.stderr].map((stream) => {
     const name = isWrapped(stream) ? "_write" : "write"; // A stream calls `_write` with what the wrapper has passed on.
     const own = Object.getOwnPropertyDescriptor(stream, name);
-    const write = stream[name];
+    const [write, buffered] = [stream[name], bufferOf(stream).length];
     stream[name] = (chunk: string | Uint8Array, ...rest: unknown[]) => {
       output += Buffer.from(chunk).toString();
       return Reflect.apply(write, stream, [chunk, ...rest]);
     };
-    return () => (own ? Object.defineProperty(stream, name, own) : Reflect.deleteProperty(stream, name));
+    return () => {
+      if (name === "_write") for (const { chunk } of bufferOf(stream).slice(buffered)) output += Buffer.from(chunk).toString();
+      return own ? Object.defineProperty(stream, name, own) : Reflect.deleteProperty(stream, name);
+    };
   });
   try {
     inContext(undefined, print); // A wrapper below may lead to a copier again.
@@ -58,6 +63,7 @@ export function copyConsoleToLogs(): void {
       }
       const output = outputOf(() => print.apply(console, values));
       if (output) context.log(output);
+      else if (original) context.log(...values); // The wrapper sends the output elsewhere, as a process manager does.
     };
     copiers.set(console[method], original);
   }

@@ -48,7 +48,8 @@ export class Log {
     const write = (logger: Logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace));
     const output = outputOf(() => this.#write(write));
     if (!this.taskLogs) return "";
-    return (this.#given ?? console) === console && isOriginal("error") && !hasWrappedStream() ? trace : output.slice(0, ERROR_LENGTH_MAX);
+    const isPlain = (this.#given ?? console) === console && isOriginal("error") && !(hasWrappedStream() && output);
+    return isPlain ? trace : output.slice(0, ERROR_LENGTH_MAX);
   }
 
   /** A logger that throws must not end the worker. */
