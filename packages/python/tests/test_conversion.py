@@ -326,3 +326,11 @@ def test_a_decorator_that_passes_its_arguments_on_changes_neither_their_names_no
     assert report.call({"a": 1}).arguments == {"options": {"a": 1}}
     with raises("invalid_argument", "missing a required argument: 'options'"):
         report.call(day=None)
+
+
+@pytest.mark.parametrize("hint", [Session | None, Annotated[Session, "a note"], typing.Callable[[], int], typing.IO[str]], ids=repr)
+def test_a_decorator_may_supply_whatever_json_cannot_fill(app, recorder, hint):
+    def greet(session: hint, user: UUID) -> str:
+        return repr(user)
+
+    assert outcome(app, recorder, supplies_first(greet), ID) == repr(ID)

@@ -250,6 +250,13 @@ def test_masking_does_not_change_the_error_that_a_replay_raises(app, recorder, c
     assert run.result() == "card 4242"
 
 
+def test_a_logger_that_shortens_its_own_records_does_not_shorten_the_reason_of_a_failure(app, recorder):
+    with mock.patch.object(logging.getLogger("queries"), "filters", [lambda record: not setattr(record, "msg", record.msg[:20])]):
+        run = app.task(name="divide", attempts=1)(lambda: 1 / 0).send()
+        recorder.drain()
+    assert run.info()["reason"] == "ZeroDivisionError: division by zero"
+
+
 @pytest.mark.parametrize("key", [lambda record: (record.name, record.levelno), lambda record: None], ids=["duplicates", "rate"])
 def test_masking_does_not_use_up_what_a_filter_lets_pass(app, recorder, caplog, key):
     class Once(logging.Filter):

@@ -53,6 +53,8 @@ def masked(text: str) -> str:
             record = logger.makeRecord(f"{logger.name}.masking", logging.ERROR, "", 0, _BEGIN + text + _END, (), None)
             for check in owner.filters:
                 record = filtered(_twin(check), record) or record
+            if isinstance(owner, logging.Logger) and _END not in record.getMessage():
+                continue  # This logger shortens its own records, such as long queries.
             text = _message_in(record.getMessage())
             if isinstance(owner, logging.Handler) and _BEGIN in (line := owner.format(record)):
                 text = _message_in(line)

@@ -36,10 +36,13 @@ def reader(what: str, hint: Callable[[], Any]) -> Reader:
 
 
 def can_be_sent(hint: Any) -> bool:
-    if get_origin(hint) or hint in (Any, object, *_PLAIN, *_SCALARS) or not isinstance(hint, type):
+    kind = get_origin(hint) or hint
+    if kind in (Union, UnionType):
+        return any(can_be_sent(member) for member in get_args(hint) if member is not NoneType)
+    if kind in (Any, object, *_PLAIN, *_SCALARS) or not isinstance(kind, type):
         return True
-    return (issubclass(hint, (Enum, str, int, dict, list, tuple)) or hint.__module__ == "collections.abc" or dataclasses.is_dataclass(hint)
-            or hasattr(hint, "__get_pydantic_core_schema__"))
+    return (issubclass(kind, (Enum, str, int, dict, list, tuple)) or (kind.__module__ == "collections.abc" and issubclass(kind, Iterable))
+            or dataclasses.is_dataclass(kind) or hasattr(kind, "__get_pydantic_core_schema__"))
 
 
 def _convert(value: Any, hint: Any, exact: bool) -> Any:
