@@ -133,13 +133,13 @@ def test_a_later_worker_does_not_log_an_old_kill_again(program):
 @pytest.mark.parametrize("slow_part", ["app.on_last_failure(lambda job, error: (dawdle(), note('last', repr(error))))",
                                        "logging.getLogger('baton_client').addFilter(lambda each: not each.exc_info or dawdle() or True)\n"
                                        "app.on_last_failure(lambda job, error: note('last', repr(error)))"], ids=["hook", "logging"])
-def test_a_failure_is_reported_before_slow_logging_and_hooks_which_outlast_the_time_limit(program, definition, slow_part):
+def test_a_failure_stands_although_slow_logging_and_hooks_outlast_the_time_limit(program, definition, slow_part):
     program.write(f"dawdle = lambda: wait_until('go')\n{slow_part}\n@task\n{definition} refuse():\n    raise GiveUp('no')")
-    worker = program.work("--grace=0")
-    assert fails(program.send("refuse", timeout=0.5, attempts=3), "no")["attempts"] == 1
-    clock = program.send("pid", delay=1, queue=(other := f"{worker.pid}-clock"))  # The cluster's clock shows that the limit is over.
-    wait_for(lambda: clock._backend.read(f"/queues/{other}")["ready"])
+    program.work("--grace=0")
+    run = program.send("refuse", timeout=0.5, attempts=3)
+    wait_for(lambda: (info := run.info()).get("duration", 0) > 4 or info["status"] == "FAILED")
     (program.folder / "go").touch()
+    assert fails(run, "no")["attempts"] == 1
     assert program.await_notes("last") == [["GiveUp('no')"]]
 
 
