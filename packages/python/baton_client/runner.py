@@ -55,7 +55,7 @@ class Runner:
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
         handlers = {name: HandlerInfo(handler.queue, handler.is_async, handler.defaults) for name, handler in self._app.handlers.items()}
-        self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings))
+        self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings, bool(self._app.last_failure_hooks)))
         with self._work.makefile("rb") as lines, closing(self._asyncio):
             messages = map(from_line, lines)
             if not isinstance(begin := next(messages, None), Begin):

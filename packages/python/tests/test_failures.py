@@ -4,6 +4,8 @@ import contextvars
 import importlib
 import json
 import logging
+import os
+import signal
 import sys
 from unittest import mock
 
@@ -164,6 +166,51 @@ def test_the_hook_for_the_last_failure_knows_the_limit_of_the_queue_and_that_a_s
     stop(worker)
     assert program.notes("last") == [["always", {}, 5, "ValueError", "no"], ["stepwise", {}, 3, "ValueError", "no"]]
     assert output().count("OSError: a broken hook") == 2
+
+
+@slow
+@pytest.mark.parametrize("failure", ["raise ValueError", "raise GiveUp", "os._exit(3)", "time.sleep(999)"])
+def test_a_worker_that_is_killed_during_the_hook_for_the_last_failure_leaves_it_to_the_next(program, failure):
+    program.write(f'''
+        @task
+        def doomed():
+            {failure}
+
+        app.on_last_failure(lambda job, error: (note("begun"), wait_until("go"), note("last", job.attempt)))
+    ''')
+    first, run = program.work("--lease=3s"), program.send("doomed", timeout=0.5 if "sleep" in failure else None)
+    program.await_notes("begun")
+    wait_for(lambda: (info := run.info())["duration"] > 1.5 or info["status"] == "FAILED")
+    first.kill()
+    program.work()
+    program.await_notes("begun", 2)
+    (program.folder / "go").touch()
+    assert (fails(run, "")["attempts"], program.notes("last")) == (2, [[2]])
+
+
+@slow
+@pytest.mark.parametrize("flags", [[], ["--threads"]])
+def test_if_the_process_of_the_hook_is_killed_the_next_process_calls_it_again(program, flags):
+    program.write('''
+        task(name="divide")(lambda: 1 / 0)
+        app.on_last_failure(lambda job, error: (note("begun", os.getpid()), wait_until("go"), note("last", str(error))))
+    ''')
+    program.work(*flags)
+    run = program.send("divide")
+    os.kill(program.await_notes("begun")[0][0], signal.SIGKILL)
+    program.await_notes("begun", 2)
+    (program.folder / "go").touch()
+    assert fails(run, "Zero")["attempts"] == 1
+    assert program.notes("last") == [["task divide: ZeroDivisionError: division by zero"]]
+
+
+@slow
+def test_a_stopping_worker_reports_a_last_failure_whose_hook_hangs(program, output):
+    program.write("task(name='divide')(lambda: 1 / 0)\napp.on_last_failure(lambda job, error: (note('begun'), wait_until('never')))")
+    worker, run = program.work("--drain=0", "--grace=0"), program.send("divide")
+    program.await_notes("begun")
+    stop(worker)
+    assert (run.status(), run.info()["attempts"]) == ("FAILED", 1)
 
 
 @slow

@@ -67,7 +67,10 @@ class Attempt:
         self.verdict: Operation | None = None  # How the attempt ends, once it is being stopped.
         self.stop_report: Operation | None = None
         self.failure: Failure | None = None
-        self.is_telling = False  # The handler has failed, and its runner is logging that or calling hooks.
+        self.telling: Failure | None = None  # The handler has failed, and its runner is logging that or calling hooks.
+        self.subject: Attempt | None = None  # The attempt that a notice is about.
+        self.has_failure_hooks = False
+        self.report_at = 0.0  # A last failure waits for its hooks until then, so that the task runs again if the worker is killed.
         self.on_notice: Callable[[Attempt], None] = lambda notice: None
         self.handler, self.is_async = "", False
         self.defaults: Object = {}
@@ -94,8 +97,8 @@ class Attempt:
         extension = self.claim.max_grace - _GRACE_MARGIN if self.claim.max_grace else _OLD_GRACE
         return self.came_at + (self.claim.time_limit or math.inf) + extension
 
-    def end(self, ending: Operation, is_logged: bool = False) -> None:
-        """Applies the handler's defaults to a failure, and has it told to the application unless the runner has done that."""
+    def end(self, ending: Operation, runner_tells: bool = False) -> None:
+        """Applies the handler's defaults to a failure, and has it told to the application unless the runner is doing that."""
         self.ending = ending = ending.copy()
         if ending["op"] != "fail":
             return
@@ -103,21 +106,30 @@ class Attempt:
             ending["dead"], ending["delay"] = True, None
         elif ending.get("delay") is None and not ending.get("dead") and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
             ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
-        if not is_logged:
-            is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
-            self.on_notice(self.notice(Failure(ending["reason"], is_last, self.claim.attempt, self.stop_report)))
+        is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
+        failure = Failure(ending["reason"], is_last, self.claim.attempt, self.stop_report)
+        if is_last and self.has_failure_hooks:
+            self.report_at, self._heartbeat_at = min(monotonic() + NOTICE_TIMEOUT, self.held_until()), 0
+        if runner_tells:
+            self.telling = failure
+        else:
+            self.on_notice(self.notice(failure))
 
     def notice(self, failure: Failure) -> "Attempt":
         """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
         notice = copy.copy(self)
         notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", NOTICE_TIMEOUT
         notice.came_at = notice.end_at = notice.evict_at = math.inf
-        notice.verdict = notice.ending = None
+        notice.verdict = notice.ending = notice.telling = None
+        notice.subject = self.subject or self
         notice.held = notice.is_async = False
         return notice
 
     def is_urgent(self) -> bool:
-        return bool(self.ending or self.saves) or not self.log.fits_one_chunk()
+        return self._has_ending() or bool(self.saves) or not self.log.fits_one_chunk()
+
+    def _has_ending(self) -> bool:
+        return bool(self.ending) and monotonic() >= self.report_at
 
     def is_due(self, now: float) -> bool:
         return now >= min(self._heartbeat_at, self._check_at) or bool(self.progress) or self.log.has_news() or self.is_urgent()
@@ -125,14 +137,16 @@ class Attempt:
     def operations(self, now: float) -> list[Operation]:
         operations: list[Operation] = [{"op": "heartbeat"}] if now >= self._heartbeat_at else []
         if operations and self.claim.max_grace:
-            operations[0]["grace"] = min(self.grace + _GRACE_MARGIN, self.claim.max_grace)
+            # While an ending waits for the hooks, each heartbeat gives a whole lease, even beyond the time limit.
+            beyond = now + self.claim.lease - self.came_at - (self.claim.time_limit or math.inf) if self.ending else 0
+            operations[0]["grace"] = round(min(max(self.grace, beyond) + _GRACE_MARGIN, self.claim.max_grace), 3)
         if self.log.has_news():
             operations.append(self.log.chunk())
         if self.saves:
             operations.append(self.saves[0].operation)
         if self.progress:
             operations.append(self.progress)
-        if self.ending and len(self.saves) <= 1 and self.log.fits_one_chunk():
+        if self.ending and self._has_ending() and len(self.saves) <= 1 and self.log.fits_one_chunk():
             operations.append(self.ending)
         return operations or [{"op": "check"}]
 

@@ -23,6 +23,7 @@ class Ready(NamedTuple):
     handlers: dict[str, HandlerInfo]
     schedules: dict[str, Object]
     settings: Settings
+    has_failure_hooks: bool
 
 
 class Begin(NamedTuple):
@@ -107,6 +108,6 @@ def from_line(line: bytes) -> Message:
         token, handler, claim, start_by, failure = fields
         return Assign(token, handler, Claim(*claim), start_by, failure and Failure(*failure))
     if isinstance(message, Ready):
-        handlers, schedules, settings = fields
-        return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings))
+        handlers, schedules, settings, has_failure_hooks = fields
+        return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings), has_failure_hooks)
     return message

@@ -103,7 +103,7 @@ class Supervisor:
         self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping)
 
     async def _work(self, app: Ready) -> None:
-        self._handlers = app.handlers
+        self._handlers, self._has_failure_hooks = app.handlers, app.has_failure_hooks
         queues = list(dict.fromkeys(self._flags.queue or [handler.queue for handler in app.handlers.values()]))
         if not self._pool.shares:
             raise invalid("the app has no handlers: its module must import the modules that define its tasks")
@@ -159,13 +159,16 @@ class Supervisor:
                 attempt.process.catch_up()
                 if not attempt.started:  # It never will, because its `start_by` has passed.
                     attempt.end_at, attempt.evict_at = now, math.inf
-            elif now >= self._drain_until and not (attempt.verdict or attempt.failure or attempt.is_telling):
+            elif now >= self._drain_until and not (attempt.verdict or attempt.failure or attempt.telling):
                 self._interrupt(attempt, returned(attempt.claim))
             if attempt.verdict and now >= attempt.end_at and attempt.token in self._running:
                 attempt.end_at = math.inf
                 if not attempt.process.shared:
                     self._pool.kill(attempt.process)
                 self._end(attempt, attempt.verdict)
+        if now >= self._drain_until + self._flags.grace or (self._pool.failure and not self._running):  # No hook will end any more.
+            for attempt in self._session.held:
+                attempt.report_at = 0
         # A hung coroutine may block all others. A hung thread takes only its slot, so a few of them are borne.
         hung = sorted((each for each in self._running.values() if now >= each.evict_at), key=lambda each: not each.is_async)
         if hung and (hung[0].is_async or 2 * len(hung) >= self._concurrency or now >= self._drain_until + self._flags.grace):
@@ -184,7 +187,7 @@ class Supervisor:
             attempt.verdict, attempt.end_at = verdict, min(grace_until, attempt.held_until())
 
     def _on_claim(self, attempt: Attempt) -> None:
-        attempt.grace, attempt.on_notice = self._flags.grace, self._waiting.appendleft
+        attempt.grace, attempt.on_notice, attempt.has_failure_hooks = self._flags.grace, self._waiting.appendleft, self._has_failure_hooks
         if handler := choose_handler(attempt.claim, self._pool.shares):
             attempt.handler, attempt.is_async = handler, self._handlers[handler].is_async
             if defaults := self._handlers[handler].defaults:
@@ -240,9 +243,9 @@ class Supervisor:
 
     def _on_ending(self, attempt: Attempt, process: Process, ending: Operation) -> None:
         if ending.pop("isEarly", False):
-            attempt.is_telling, attempt.verdict, attempt.stop_at = True, None, monotonic() + NOTICE_TIMEOUT
+            attempt.verdict, attempt.stop_at = None, monotonic() + NOTICE_TIMEOUT
             attempt.end_at = attempt.evict_at = math.inf
-            return self._end(attempt, ending, is_logged=True)
+            return self._end(attempt, ending, runner_tells=True)
         if attempt.verdict and ending.get("cutOff"):
             attempt.stop_report, ending = ending, attempt.verdict
             if isinstance(process, ChildProcess) and not process.shared:  # The claim is held until nothing of the attempt is left.
@@ -253,7 +256,7 @@ class Supervisor:
         self._finished_at.append(monotonic())
         if ending.pop("memoryFull", False):
             self._session.rest(attempt.claim.queue)
-        self._end(attempt, ending, is_logged=ending is not attempt.verdict)
+        self._end(attempt, ending)
 
     def _on_exit(self, process: Process, fate: str) -> None:
         for attempt in self._take_attempts(process):
@@ -262,22 +265,28 @@ class Supervisor:
     def _take_attempts(self, process: Process) -> list[Attempt]:
         return [self._running.pop(token) for token, attempt in list(self._running.items()) if attempt.process is process]
 
-    def _end(self, attempt: Attempt, ending: Operation, is_logged: bool = False) -> None:
+    def _end(self, attempt: Attempt, ending: Operation, runner_tells: bool = False) -> None:
         """The first ending of an attempt stands."""
         if ending.get("cutOff") and not (attempt.started and attempt.process and not attempt.process.work.unread):
             ending = UNSTARTED
-        if attempt.failure and not attempt.ending:
-            attempt.ending = ending
-            if ending == UNSTARTED:
-                self._waiting.appendleft(attempt.notice(attempt.failure))
-            elif ending.get("cutOff"):
-                self._log_instead(attempt, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")
-        elif attempt.is_telling and ending.get("cutOff"):
-            logger.error("task %s (id %s) has failed; telling that to the application was cut off", attempt.claim.task_type, attempt.id)
+        if attempt.telling or (attempt.failure and not attempt.ending):
+            self._end_telling(attempt, ending)
         elif attempt.held and not attempt.ending:
-            attempt.end(ending, is_logged)
-        self._session.report(attempt, more_soon=bool(self._waiting))
+            attempt.end(ending, runner_tells)
+        self._session.report(attempt.subject or attempt, more_soon=bool(self._waiting))
 
-    def _log_instead(self, notice: Attempt, why: str) -> None:
-        if notice.failure:
-            logger.error("task %s (id %s) has failed: %s; %s", notice.claim.task_type, notice.id, notice.failure.reason, why)
+    def _end_telling(self, teller: Attempt, ending: Operation) -> None:
+        """If the handler's own process dies while it tells a failure, a notice repeats that. A notice that has started is not repeated."""
+        failure = teller.failure or teller.telling
+        assert failure
+        if ending == UNSTARTED or (ending.get("cutOff") and teller.telling and not teller.verdict):
+            self._waiting.appendleft(teller.notice(failure))
+        else:
+            (teller.subject or teller).report_at = 0
+            if ending.get("cutOff"):
+                self._log_instead(teller, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")
+        teller.ending, teller.telling = teller.ending or ending, None
+
+    def _log_instead(self, teller: Attempt, why: str) -> None:
+        if failure := teller.failure or teller.telling:
+            logger.error("task %s (id %s) has failed: %s; %s", teller.claim.task_type, teller.id, failure.reason, why)

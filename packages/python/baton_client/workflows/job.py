@@ -292,7 +292,7 @@ class Execution(Context):
     # A worker replaces these three.
 
     def announce(self, ending: Operation) -> None:
-        """Makes a failure final before logging and hooks, which may take any time."""
+        """Decides that the attempt ends so, before logging and hooks, which may outlast its time limit."""
 
     def call_hook(self, hook: Callable[[], object]) -> None:
         if inspect.iscoroutine(outcome := hook()):
