@@ -295,6 +295,7 @@ def test_masking_does_not_change_the_error_that_a_replay_raises(app, recorder, c
         run = pay.send()
         recorder.drain()
     assert run.result() == "card 4242"
+    assert json.loads(run.info()["checkpoint"])["steps"][0]["error"] == "ValueError: card ****"
 
 
 def test_a_logger_that_shortens_its_own_records_does_not_shorten_the_reason_of_a_failure(app, recorder):

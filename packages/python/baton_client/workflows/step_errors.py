@@ -7,6 +7,7 @@ from typing import Any
 
 from ..endings import GiveUp, Postpone, Retry, summary_of
 from ..errors import BatonError
+from ..running.masking import masked
 from ..values import Object
 from .steps import Steps, wall_ms
 
@@ -25,7 +26,7 @@ class StepErrors:
 
     def add(self, step: Object, error: Exception) -> None:
         self._raised[step["name"]] = error
-        self._recent.append(dict(step, end=wall_ms(), error=summary_of(error)[:_TEXT_MAX], raised=_describe(error)))
+        self._recent.append(dict(step, end=wall_ms(), error=masked(summary_of(error))[:_TEXT_MAX], raised=_describe(error)))
 
     def add_gather(self, name: str, error: Exception) -> None:
         self._raised[name] = error
