@@ -64,7 +64,7 @@ class Runner:
                 self._loop = self._asyncio.get_loop()
                 asyncio.set_event_loop(self._loop)
             problem = next(self._call_hooks(self._app.start_hooks, "start"), "")
-            capture_logging()
+            capture_logging(handler.module for handler in self._app.handlers.values())
             self._send(Up(problem))
             if problem:
                 return

@@ -5,6 +5,7 @@ import io
 import logging
 import sys
 import time
+from collections.abc import Iterable
 from contextvars import ContextVar
 from logging.handlers import QueueHandler, QueueListener
 from typing import Any, TextIO
@@ -64,12 +65,14 @@ def capture_streams() -> None:
             setattr(sys, name, _Tee(stream))
 
 
-def _has_logging_setup() -> bool:
-    """Django and Sentry give their own loggers handlers in any application."""
+def _has_logging_setup(own_modules: Iterable[str]) -> bool:
+    """Libraries such as Django and Sentry give their own loggers handlers in any application."""
     settings = getattr(sys.modules.get("django.conf"), "settings", None)
     if settings is not None and settings.configured and settings.LOGGING:
         return True
-    return any(routes_of(each) for each in all_loggers() if each.name.partition(".")[0] not in ("django", "sentry_sdk"))
+    packages = {each.name.partition(".")[0] for each in all_loggers() if routes_of(each)}
+    is_own = not packages.isdisjoint(name.partition(".")[0] for name in own_modules)
+    return is_own or not all("-packages" in str(getattr(sys.modules.get(name.lower()), "__file__", "")) for name in packages)
 
 
 def _find_listeners() -> None:
@@ -80,10 +83,10 @@ def _find_listeners() -> None:
             setattr(handler, "listener", next(listeners, None))
 
 
-def capture_logging() -> None:
-    """Call it after importing the app, so that its own logging setup stands."""
+def capture_logging(own_modules: Iterable[str]) -> None:
+    """Call it after importing the app, so that its own logging setup stands. `own_modules` are those of its handlers."""
     if not logging.root.handlers and logging.root.level == logging.WARNING:
-        if not _has_logging_setup():
+        if not _has_logging_setup(own_modules):
             logging.root.setLevel(logging.INFO)
         logger.setLevel(logger.level or logging.INFO)
     log_to_stderr(None)
