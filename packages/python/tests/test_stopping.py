@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -127,6 +128,20 @@ def test_nothing_is_left_of_what_a_stopped_attempt_has_started_but_an_earlier_at
     fails(program.send("sprawl", {"crash": crash}, timeout=2), "code 3" if crash else "timeout")
     pids, = program.notes("started")
     wait_for(lambda: all(map(has_ended, pids)))
+    assert not has_ended(earlier)
+
+
+def test_a_killed_worker_leaves_nothing_of_its_running_attempts_but_an_earlier_attempt_keeps_its_program(program, cleanup):
+    program.write(OFFSPRING)
+    worker = program.work("--concurrency=2")
+    earlier = program.send("detach").result(PATIENCE)
+    cleanup.callback(subprocess.run, ["kill", str(earlier)])
+    for _ in range(2):
+        program.send("sprawl")
+    first, second = program.await_notes("started", 2)
+    own = Path(f"/proc/{worker.pid}/task/{worker.pid}/children").read_text().split()
+    worker.kill()
+    wait_for(lambda: all(map(has_ended, first + second + own)))
     assert not has_ended(earlier)
 
 

@@ -11,10 +11,12 @@ import threading
 from argparse import ArgumentParser, ArgumentTypeError, Namespace
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, nullcontext
 
 from ..values import seconds
 from . import EXIT_TIMEOUT
 from .console import log_to_stderr
+from .offspring import Guardian
 from .process import ChildProcess, Process
 from .supervisor import CLAIMS_MAX, Supervisor
 
@@ -60,7 +62,10 @@ def run_worker(flags: Namespace, load: Callable[[str], Serve]) -> None:
     flags.lease, flags.drain, flags.grace = seconds(flags.lease) if flags.lease else None, seconds(flags.drain), seconds(flags.grace)
     flags.threads |= flags.single_process and flags.concurrency > 1
     serve, own = (load(flags.app), Process()) if flags.single_process else (None, None)
-    supervisor = Supervisor(flags, lambda: own or ChildProcess(flags.app))
+    # The kernel ends all processes of a container with its first one.
+    has_guardian = hasattr(os, "memfd_create") and not (own or flags.threads or os.getpid() == 1)
+    guardian = Guardian(flags.concurrency) if has_guardian else None
+    supervisor = Supervisor(flags, lambda: own or ChildProcess(flags.app, guardian))
     loop = asyncio.SelectorEventLoop()  # The default loop of Windows cannot watch sockets.
     signals: list[int] = []
 
@@ -79,7 +84,8 @@ def run_worker(flags: Namespace, load: Callable[[str], Serve]) -> None:
     if serve and own:
         return _serve_beside(supervise, serve, own)
     log_to_stderr(logging.INFO)
-    supervise()
+    with closing(guardian) if guardian else nullcontext():
+        supervise()
 
 
 def _serve_beside(supervise: Callable[[], None], serve: Serve, own: Process) -> None:

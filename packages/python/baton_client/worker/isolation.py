@@ -1,4 +1,4 @@
-"""Keeps what a handler does with signals, forks and programs from reaching other attempts. The module also loads on Windows."""
+"""Keeps what a handler does with signals and forks from reaching other attempts. The module also loads on Windows."""
 
 import functools
 import os
@@ -7,13 +7,10 @@ import socket
 import sys
 import threading
 from collections.abc import Callable
-from contextlib import suppress
 from importlib import import_module
-from pathlib import Path
 
 ATOMIC_WRITE = 4096  # A socket takes this many bytes as a whole or not at all.
 _HAS_MASKS = hasattr(signal, "pthread_sigmask")
-_RLIMIT_LOCKS = 10
 
 
 def die_with_supervisor(lifeline: int) -> None:
@@ -73,44 +70,3 @@ def send_whole(channel: socket.socket, line: bytes) -> None:
         channel.sendall(line)
     finally:
         signal.pthread_sigmask(signal.SIG_SETMASK, mask)
-
-
-def mark_offspring(pid: int, mark: int = 0) -> int:
-    """Returns a mark that all processes have which `pid` starts from now on, whatever their session, parent or environment becomes.
-
-    The mark is a random limit on file locks. Linux passes that limit on, but has not enforced it since version 2.4.
-    """
-    mark = mark or 2**60 + int.from_bytes(os.urandom(7))
-    if sys.platform == "linux":
-        import resource
-        with suppress(OSError, ValueError):
-            resource.prlimit(pid, _RLIMIT_LOCKS, (mark, resource.RLIM_INFINITY))
-    return mark
-
-
-def mark_helpers(runner: int, mark: int) -> None:
-    """An attempt may have used a pool that an earlier one started. Marks the others in the runner's session, and their descendants."""
-    family: dict[int, list[int]] = {}
-    helpers: list[int] = []
-    for stat in Path("/proc").glob("[0-9]*/stat"):
-        with suppress(OSError, ValueError):
-            parent, _, session = map(int, stat.read_bytes().rpartition(b")")[2].split()[1:4])
-            pid = int(stat.parent.name)
-            (helpers if session == runner != pid else family.setdefault(parent, [])).append(pid)
-    for pid in helpers:
-        mark_offspring(pid, mark)
-        helpers += family.pop(pid, [])
-
-
-def kill_marked(mark: int) -> None:
-    """Looks again until it finds no new process, because one may fork before it is killed."""
-    killed: set[Path] = set()
-    while True:
-        count = len(killed)
-        for process in set(Path("/proc").glob("[0-9]*")) - killed:
-            with suppress(OSError):
-                if b" %d " % mark in (process / "limits").read_bytes():
-                    os.kill(int(process.name), signal.SIGKILL)
-                    killed.add(process)
-        if len(killed) == count:
-            return

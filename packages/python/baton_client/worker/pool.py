@@ -60,7 +60,7 @@ class RunnerPool:
 
     def give_back(self, process: Process) -> None:
         self._idle_deaths = 0
-        process.unfinished -= 1
+        process.finish()
         memory = self._flags.max_memory_per_child
         if isinstance(process, ChildProcess) and (process.tasks == self._flags.max_tasks_per_child
                                                   or (memory and process.resident_bytes() > memory)):

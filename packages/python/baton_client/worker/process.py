@@ -12,8 +12,8 @@ from pathlib import Path
 
 from ..errors import invalid
 from ..values import MIB
-from .isolation import kill_marked, mark_helpers, mark_offspring
 from .messages import Assign, Begin, Lost, Message, from_line, to_line
+from .offspring import Guardian, kill_marked, mark_helpers, mark_offspring
 
 
 class Channel:
@@ -74,6 +74,10 @@ class Process:
     def run(self, task: Assign) -> None:
         (self.control if self.shared else self.work).send(task)
 
+    def finish(self) -> None:
+        """One of its attempts has ended in good order."""
+        self.unfinished -= 1
+
     def catch_up(self) -> None:
         """Delivers what the runner has written so far, which its socket's buffer bounds."""
         self._receive(16 * MIB)
@@ -114,9 +118,10 @@ class Process:
 
 
 class ChildProcess(Process):
-    def __init__(self, target: str) -> None:
+    def __init__(self, target: str, guardian: Guardian | None) -> None:
         super().__init__()
-        self._mark = 0
+        self._guardian = guardian
+        self._mark = 0  # Of the processes that the running attempt starts. A shared runner has none.
         self._lifeline, lifeline = socket.socketpair()
         with self.work.other_end as work, self.control.other_end as control, lifeline:
             ends = [work.fileno(), control.fileno(), lifeline.fileno()]
@@ -126,8 +131,20 @@ class ChildProcess(Process):
         self.pid = self._child.pid
 
     def run(self, task: Assign) -> None:
-        self._mark = 0 if self.shared else mark_offspring(self.pid)
+        if not self.shared:
+            self._mark = mark_offspring(self.pid)
+            if self._guardian:
+                self._guardian.watch(self._mark)
         super().run(task)
+
+    def finish(self) -> None:
+        super().finish()
+        self._forget_mark()
+
+    def _forget_mark(self) -> None:
+        if self._guardian:
+            self._guardian.forget(self._mark)
+        self._mark = 0
 
     def tell(self, message: Message) -> None:
         if isinstance(message, Lost) and message.stop and self._mark:  # A pool ends with its runner, and would leave orphans.
@@ -135,13 +152,14 @@ class ChildProcess(Process):
         super().tell(message)
 
     def kill(self) -> None:
-        if self.unfinished and self._mark:
+        if self._mark:
             mark_helpers(self.pid, self._mark)
         with suppress(ProcessLookupError, PermissionError):
             os.killpg(self.pid, signal.SIGKILL)
         super().kill()
-        if self.unfinished and self._mark:
+        if self._mark:
             kill_marked(self._mark)
+            self._forget_mark()
         self._lifeline.close()
 
     def fate(self) -> str | None:
