@@ -126,7 +126,7 @@ class Runner:
                 lost.lost = True
             case Lost(token=token, stop=True):
                 self._last_stop = token
-                if (stopped := self._executions.get(token)) and stopped.stop():
+                if (stopped := self._executions.get(token)) and stopped.interrupter.stop():
                     self._send(Blocked(token))
             case Saved(number=number, problem=problem) if problem:
                 self._saves.pop(number).set_exception(from_problem(problem))

@@ -11,8 +11,8 @@ import logging
 import re
 import threading
 import traceback
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from contextlib import AbstractContextManager, nullcontext
 from contextvars import ContextVar, copy_context
 from datetime import datetime
 from typing import Any, Protocol, cast, overload
@@ -298,6 +298,5 @@ class Execution(Context):
         if inspect.iscoroutine(outcome := hook()):
             asyncio.run(outcome)
 
-    @contextmanager
-    def interruptible(self, handler: Handler) -> Iterator[None]:
-        yield
+    def interruptible(self, handler: Handler) -> AbstractContextManager[None]:
+        return nullcontext()
