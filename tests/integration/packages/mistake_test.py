@@ -23,14 +23,15 @@ def page(status: int, body: str = "<html>", headers: str = "") -> bytes:
 STORED = page(200, '{"tasks": [{"taskId": "7"}]}')
 OTHER_SERVERS = {"404": page(404), "<html>": page(200), "302": page(302, "", "Location: /login\r\n"), "501": page(501),
                  "hello": page(200, '{"hello": 1}'), "200": page(200, ""), "not HTTP.*SSH": b"SSH-2.0-OpenSSH\r\n"}
+PROBES = (b"BTN", b"PING", b"\0")
 
 
 def serve(shop: Shop, answer: Callable[[], bytes | None], tls: ssl.SSLContext | None = None) -> str:
-    """Returns the address of a server. With the answer b"" it hangs up, and with None it stays silent."""
+    """Returns the address of a server. With the answer b"" it hangs up, and with None it stays silent. It hangs up on a probe."""
     class Handler(socketserver.BaseRequestHandler):
         def handle(self) -> None:
             with contextlib.suppress(OSError), tls.wrap_socket(self.request, server_side=True) if tls else self.request as peer:
-                while (request := peer.recv(1 << 16)) and not request.startswith(b"BTN") and (data := answer()) != b"":
+                while (request := peer.recv(1 << 16)) and not request.startswith(PROBES) and (data := answer()) != b"":
                     peer.sendall(data or b"")
 
     server = shop.enter_context(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler))
