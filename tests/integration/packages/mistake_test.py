@@ -2,6 +2,7 @@
 import contextlib
 import itertools
 import re
+import socket
 import socketserver
 import ssl
 import threading
@@ -9,8 +10,11 @@ from collections.abc import Callable, Iterable
 
 import pytest
 
+from tests.harness.ports import reserved_port
 from tests.harness.security import cert, issue
+from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.packages.shops import Shop, raises
+from tests.integration.postgres.outbox_relay import database
 
 pytestmark = pytest.mark.slow
 PLAIN = {"BATON_TLS_DIR": None, "BATON_SECRET_FILE": None}
@@ -70,6 +74,32 @@ def test_the_native_port_of_a_manager_or_a_center_fails_at_once(shop: Shop):
     for address in (shop.cluster.managers[0].address, shop.cluster.center.address):
         check_fails_at_once(shop, "a port of Baton, but not its HTTP port", BATON_URL=f"https://{address}")
         check_fails_at_once(shop, "a port of Baton, but not its HTTP port", BATON_URL=f"http://{address}", **PLAIN)
+
+
+def check_names_the_server(shop: Shop, name: str, address: str) -> None:
+    check_fails_at_once(shop, f"a port of {name}", BATON_URL=f"http://{address}", **PLAIN)
+    check_fails_at_once(shop, f"a port of {name}", BATON_URL=f"https://{address}")
+
+
+@pytest.mark.parametrize("password", ["", "secret"])
+def test_redis_at_the_address_fails_at_once(shop: Shop, password: str):
+    """It hangs up on HTTP, and gives no answer to the start of TLS."""
+    host, port = shop.enter_context(reserved_port()).getsockname()
+    shop.spawn(["redis-server", "--bind", host, "--port", port, "--save", "", "--requirepass", password], cwd=shop.folder)
+
+    def listens() -> bool:
+        with socket.socket() as peer:
+            return peer.connect_ex((host, port)) == 0
+
+    await_condition(listens, PATIENCE, "Redis listens")
+    check_names_the_server(shop, "Redis", f"{host}:{port}")
+
+
+def test_postgresql_at_the_address_fails_at_once(shop: Shop, monkeypatch: pytest.MonkeyPatch):
+    host, port = shop.enter_context(reserved_port()).getsockname()
+    monkeypatch.setenv("PGPORT", str(port))  # For the check that it is ready.
+    shop.enter_context(database(f"--listen_addresses={host}", f"--port={port}"))
+    check_names_the_server(shop, "PostgreSQL", f"{host}:{port}")
 
 
 def test_the_wrong_scheme_fails_at_once(shop: Shop):

@@ -3,7 +3,7 @@ import { BatonError, OutcomeUnknown } from "../values/errors.js";
 import { causeOf, errorOf, type Problem } from "../values/problems.js";
 import { nextTurn, sleep } from "../values/timers.js";
 import { fromStored, isRecord, now } from "../values/values.js";
-import { Connection, isNativePort, NotHttp, type Request } from "./connection.js";
+import { Connection, identify, NotHttp, type Request } from "./connection.js";
 import type { Settings } from "./settings.js";
 import { Turns } from "./turns.js";
 
@@ -19,7 +19,6 @@ const LOOPBACK = /^(127\.[\d.]+|\[::1\]|localhost)$/;
 const HOW_TO_START = "start a manager with `baton dev`, or set BATON_URL to one that runs";
 const HOW_TO_LOG_IN = "check BATON_SECRET_FILE, or the app's option `secret`";
 const WHY_CLOSED = " (the manager has failed, or this is not its HTTP port, usually 8080)";
-const NATIVE_PORT = "this is a port of Baton, but not its HTTP port, which is usually 8080";
 const CERTIFICATE_REFUSED = /ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)/;
 /** The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service. */
 const MEMBERS = Object.entries({ tasks: /^\/tasks\?/, status: /^\/tasks\/.*\?logs=false/, claims: /^\/claims/ });
@@ -141,12 +140,14 @@ export class Cluster {
     const { code = "", message, syscall } = error;
     if (error instanceof NotHttp) return this.#failed(manager, message, { outcomeUnknown: true }, true);
     const hungUp = connection?.established ? !connection.timedOut : code === "ECONNRESET";
-    if (hungUp && !this.#reached && !this.closed && (await isNativePort(manager.url))) return this.#failed(manager, NATIVE_PORT, {}, true);
+    const lacksTls = /wrong.version.number|packet.length.too.long/i.test(message);
+    const ignoresTls = manager.url.protocol === "https:" && connection?.timedOut && !connection.established;
+    const server = (hungUp || lacksTls || ignoresTls) && !this.#reached && !this.closed && (await identify(manager.url));
+    if (server) return this.#failed(manager, `this is a port of ${server}`, {}, true);
     if (connection?.established) {
       // In TLS 1.3, a client learns only by reading that its certificate was refused.
       return this.#failed(manager, message + (hungUp ? WHY_CLOSED : ""), { outcomeUnknown: true }, CERTIFICATE_REFUSED.test(code));
     }
-    const lacksTls = /wrong.version.number|packet.length.too.long/i.test(message);
     const isTls = lacksTls || Boolean(code && message && !syscall && !hungUp);
     const detail = lacksTls ? "this port has no TLS, so use http://" : message || code;
     return this.#failed(manager, detail, { unreached: true, hint: isTls ? "check BATON_TLS_DIR" : HOW_TO_START }, isTls);

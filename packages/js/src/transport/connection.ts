@@ -11,6 +11,12 @@ const CONNECT_TIMEOUT = 2;
 const IDLE_TIMEOUT = 30;
 const UPLOAD_BYTES_PER_SECOND_MIN = 256 << 10;
 const RESPONSE_BYTES_MAX = 64 << 20;
+/** Harmless greetings, and the answers that identify a server. Redis and memcached come first, because they ignore some of the others. */
+const GREETINGS = Object.entries({
+  "PING\r\n\r\n": { "^(\\+PONG|-(NOAUTH|NOPERM|DENIED|LOADING) )": "Redis or Valkey", "^ERROR\r\n": "memcached" },
+  "BTN\0\r\n\r\n": { "^BTN\x01": "Baton, but not its HTTP port, which is usually 8080" }, // A frame of a wrong version.
+  "\0\0\0\x08\x04\xd2\x16\x2f": { "^[NS]$": "PostgreSQL" }, // Its SSLRequest.
+});
 
 export interface Request {
   method: "GET" | "POST" | "PUT" | "DELETE";
@@ -31,14 +37,19 @@ function addressOf({ hostname, port, protocol }: URL) {
   return { host: hostname.replace(/^\[|\]$/g, ""), port: Number(port || (protocol === "https:" ? 443 : 80)), autoSelectFamily: true };
 }
 
-/** Baton's other ports hang up on HTTP, like a proxy whose manager is down. But they answer a frame of a wrong version. */
-export function isNativePort(url: URL): Promise<boolean> {
-  const socket = connect({ ...addressOf(url), timeout: 500 });
-  socket.write("BTN\0\r\n\r\n");
-  return new Promise<boolean>((resolve) => {
-    socket.on("data", (data) => resolve(data.toString("latin1", 0, 4) === "BTN\x01"));
-    for (const event of ["error", "timeout", "close"]) socket.on(event, () => resolve(false));
-  }).finally(() => socket.destroy());
+/** Names a server that gives HTTP no answer, and so looks like a proxy whose manager is down. Silence ends the search. */
+export async function identify(url: URL): Promise<string | undefined> {
+  for (const [greeting, servers] of GREETINGS) {
+    const socket = connect({ ...addressOf(url), timeout: 500 });
+    socket.write(greeting, "latin1");
+    const answer = await new Promise<string | undefined>((resolve) => {
+      socket.on("data", (data) => resolve(data.toString("latin1"))).on("timeout", () => resolve(undefined));
+      for (const event of ["error", "close"]) socket.on(event, () => resolve(""));
+    }).finally(() => socket.destroy());
+    if (answer === undefined) break;
+    for (const [start, server] of Object.entries(servers)) if (new RegExp(start).test(answer)) return server;
+  }
+  return undefined;
 }
 
 export class Connection {

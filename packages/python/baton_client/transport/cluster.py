@@ -25,7 +25,6 @@ _SEARCH_TIMEOUT = 0.5
 _SEARCH_EVERY = 60.0
 _CERTIFICATE_REFUSED = re.compile("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)")  # Among the reason codes of OpenSSL.
 _HUNG_UP = (ConnectionResetError, ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError)
-_NATIVE_PORT = "this is a port of Baton, but not its HTTP port, which is usually 8080"
 # The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service.
 _MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims"}
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
@@ -165,11 +164,14 @@ class Cluster:
 
     async def _explain(self, waiter: Waiter, manager: Manager, failure: BatonError, cause: Exception) -> BatonError:
         """Looks for a mistake behind a connection that has failed."""
-        if isinstance(cause, _HUNG_UP) and not self.reached and await Connection.is_native_port(waiter, manager):
-            return self._mistake(manager, Unreachable(f"cannot use {manager}: {_NATIVE_PORT}"))
-        if getattr(cause, "reason", None) in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE") and isinstance(failure, Unreachable):
+        in_handshake = manager.tls and isinstance(failure, Unreachable)
+        lacks_tls = in_handshake and getattr(cause, "reason", None) in ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE")
+        is_suspect = isinstance(cause, _HUNG_UP) or lacks_tls or (in_handshake and isinstance(cause, TimeoutError))
+        if is_suspect and not self.reached and (server := await Connection.identify(waiter, manager)):
+            return self._mistake(manager, Unreachable(f"cannot use {manager}: this is a port of {server}"))
+        if lacks_tls:
             return self._mistake(manager, Unreachable(f"{failure}: this port has no TLS, so use http://"))
-        refuses_tls = isinstance(cause, ssl.SSLError) and not isinstance(cause, _HUNG_UP) and isinstance(failure, Unreachable)
+        refuses_tls = isinstance(cause, ssl.SSLError) and not isinstance(cause, _HUNG_UP) and in_handshake
         return self._mistake(manager, failure) if refuses_tls or isinstance(cause, NotHttp) else failure
 
     def _mistake(self, manager: Manager, failure: BatonError) -> BatonError:

@@ -22,6 +22,10 @@ _READ_SIZE = 65536
 _CONTENT_LENGTH = re.compile(rb"\ncontent-length:\s*(\d+)")
 _CHUNKED = re.compile(rb"\ntransfer-encoding:\s*chunked")
 _CLOSING = re.compile(rb"\nconnection:\s*close")
+# Harmless greetings, and the answers that identify a server. Redis and memcached come first, because they ignore some of the others.
+_GREETINGS = {b"PING\r\n\r\n": {rb"\+PONG|-(NOAUTH|NOPERM|DENIED|LOADING) ": "Redis or Valkey", rb"ERROR\r\n": "memcached"},
+              b"BTN\0\r\n\r\n": {rb"BTN\x01": "Baton, but not its HTTP port, which is usually 8080"},  # A frame of a wrong version.
+              b"\0\0\0\x08\x04\xd2\x16\x2f": {rb"[NS]\Z": "PostgreSQL"}}  # Its SSLRequest.
 
 
 class NotHttp(ValueError):
@@ -69,15 +73,21 @@ class Connection:
             await self._when_ready(secured.do_handshake, False)
 
     @classmethod
-    async def is_native_port(cls, waiter: Waiter, manager: Manager) -> bool:
-        """Baton's other ports hang up on HTTP, like a proxy whose manager is down. But they answer a frame of a wrong version."""
-        with suppress(OSError), closing(await cls.open(waiter, replace(manager, tls=False), Settings(""), 0.5)) as connection:
-            return await connection.answers_a_frame()
-        return False
+    async def identify(cls, waiter: Waiter, manager: Manager) -> str | None:
+        """Names a server that gives HTTP no answer, and so looks like a proxy whose manager is down. Silence ends the search."""
+        with suppress(OSError):
+            for greeting, servers in _GREETINGS.items():
+                with closing(await cls.open(waiter, replace(manager, tls=False), Settings(""), 0.5)) as connection:
+                    answer = await connection.greet(greeting)
+                if server := next((server for start, server in servers.items() if re.match(start, answer)), None):
+                    return server
+        return None
 
-    async def answers_a_frame(self) -> bool:
-        await self._when_ready(self._socket.send, True, b"BTN\0\r\n\r\n")
-        return await self._read(4) == b"BTN\1"
+    async def greet(self, greeting: bytes) -> bytearray:
+        with suppress(ConnectionError):
+            await self._when_ready(self._socket.send, True, greeting)
+            await self._receive()
+        return self._buffer
 
     def close(self) -> None:
         """Sends nothing, so a forked child can close its copy without harm to the parent."""
