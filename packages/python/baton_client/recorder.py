@@ -7,6 +7,7 @@ import json
 import math
 import os
 import sys
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
 from contextlib import closing
@@ -44,6 +45,7 @@ class Recorder(Backend):
         self.published: list[Event] = []
         self._app = app
         self._tasks: dict[str, Object] = {}
+        self._index = defaultdict[tuple[str, ...], list[Object]](list)  # By key, by `latest`, and by the attempt that has spawned them.
         self._output: dict[str, list[Object]] = {}
         self._rules = Rules(self._tasks, self._is_due) if strict else None
         self._numbers = map(str, itertools.count(1))
@@ -98,6 +100,8 @@ class Recorder(Backend):
     def _is_due(self, task: Object) -> bool:
         if task["status"] != "SCHEDULED":
             return bool(task["status"] == "PENDING")
+        if "children" in task["waitsFor"] and self._rules:
+            return not self._rules.open_children[task["taskId"]]
         if "children" in task["waitsFor"]:
             return all(child["status"] in ENDED for child in self._tasks.values() if child.get("parent") == task["taskId"])
         return task["waitsFor"].get("signal") in task.get("signals", {})
@@ -117,9 +121,8 @@ class Recorder(Backend):
             del ending["sequence"]
             task.update(waitsFor=ending, status="SCHEDULED" if "signal" in ending or "children" in ending else "PENDING")
             return
-        for child in self._tasks.values():
-            if child.get("withCompletion") and child.get("parentToken") == claim.token:
-                child.update(status="CANCELLED", discarded=True)
+        for child in self._index["parentToken", claim.token]:
+            self._change(child, status="CANCELLED", discarded=True)
         if operation == "release":
             task.update(waitsFor=ending, status="SCHEDULED")
             return
@@ -127,6 +130,11 @@ class Recorder(Backend):
         task["attempt"] += 1
         limit = min(filter(None, [task.get("maxAttempts"), task.get("maxTotalAttempts")]), default=_DEFAULT_FAILURES_MAX)
         task.update(reason=ending["reason"], status="FAILED" if ending.get("dead") or task["failures"] >= limit else "PENDING")
+
+    def _change(self, task: Object, **changes: object) -> None:
+        task.update(changes)
+        if self._rules:
+            self._rules.changed(task)
 
     def _task(self, task_id: str) -> Object:
         if task_id not in self._tasks:
@@ -147,10 +155,12 @@ class Recorder(Backend):
         return None
 
     def _replace_by(self, task: Object) -> None:
-        for old in self._tasks.values():
-            if (old["queue"], old.get("latest"), old["status"]) == (task["queue"], task["latest"], "PENDING") and "token" not in old:
-                if not (self._rules and self._rules.closes_circle(task, old)):
-                    old.update(status="CANCELLED", replacedBy=task["taskId"])
+        waiting = self._index["latest", task["queue"], repr(task["latest"])]
+        waiting[:] = [old for old in waiting if old["status"] == "PENDING" and "token" not in old]
+        for old in waiting:
+            if not (self._rules and self._rules.closes_circle(task, old)):
+                self._change(old, status="CANCELLED", replacedBy=task["taskId"])
+        waiting.append(task)
 
     # What the app asks of its backend.
 
@@ -166,10 +176,15 @@ class Recorder(Backend):
                 task.update(taskId=next(self._numbers), status="PENDING", attempt=1, failures=0, logs=[])
                 task.setdefault("uid", os.urandom(16).hex())
                 if self._rules:
-                    self._rules.delay(task)
+                    self._rules.add(task)
                 if "latest" in task:
                     self._replace_by(task)
                 self._tasks[task["taskId"]] = task
+                if "requestId" in task:
+                    self._index["requestId", call.queue, repr(task["requestId"])].append(task)
+                if task.get("withCompletion"):
+                    self._index["parentToken", task.get("parentToken", "")].append(task)
+                self._change(task)
                 self.sent.append(call)
                 outcomes.append(task)
             elif (self._tasks[known]["taskType"], self._tasks[known]["payload"]) == (call.name, call.payload):
@@ -210,16 +225,16 @@ class Recorder(Backend):
         signals = {name: value} | task.get("signals", {})
         if len(signals) > _SIGNALS_MAX:
             raise BatonError(f"the task already has {_SIGNALS_MAX} signals, which is the limit", code="too_large")
-        task["signals"] = signals
+        self._change(task, signals=signals)
 
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
         if (await self.outcome(waiter, task_id))["status"] in ("SUCCESS", "FAILED"):
             raise BatonError(f"task {task_id} has already ended", code="conflict")
-        self._tasks[task_id]["status"] = "CANCELLED"
+        self._change(self._tasks[task_id], status="CANCELLED")
 
     async def find(self, waiter: Waiter, queue: str, key: str, deadline: float = math.inf) -> str | None:
-        tasks = [task for task in list(self._tasks.values()) if not (self._rules and task.get("discarded"))]
-        return next((task["taskId"] for task in tasks if (task["queue"], task.get("requestId")) == (queue, key)), None)
+        tasks = self._index["requestId", queue, repr(key)]
+        return next((task["taskId"] for task in tasks if not (self._rules and task.get("discarded"))), None)
 
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:
         offset = 1 + sum(earlier.topic == topic for earlier in self.published)

@@ -1,9 +1,13 @@
 """The cluster's rules for `app.testing(strict=True)`: what it refuses, which task runs next, and what it shows of a task."""
 
 import re
+import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from datetime import datetime
+from heapq import heappop, heappush
+from itertools import islice
 
 from .errors import BatonError, invalid
 from .sending.backend import ENDED
@@ -37,10 +41,22 @@ def _mistakes_in(task: Object) -> Iterator[str]:
 
 
 class Rules:
-    """Its clock moves only when no task is ready, so delays decide the order and take no time."""
+    """Its clock moves only when no task is ready, so delays decide the order and take no time.
+
+    A task is looked at again only after a change to itself, to a child, or to a task that holds it up.
+    """
 
     def __init__(self, tasks: dict[str, Object], is_due: Callable[[Object], bool]) -> None:
         self._tasks, self._is_due, self._now = tasks, is_due, 0.0
+        self.open_children = defaultdict[str, set[str]](set)
+        self._failed_children = defaultdict[str, set[str]](set)
+        self._held_up_by = defaultdict[str, set[str]](set)
+        self._last_with_key: dict[tuple[str, str], Object] = {}
+        self._ahead: dict[str, Object | None] = {}  # For each task, an earlier one with its ordering key.
+        self._stale: list[tuple[int, int]] = []  # A heap of sweeps and ids. Each sweep settles tasks from the oldest to the newest.
+        self._sweep = (0, 0)
+        self._waiting: list[tuple[float, int, int]] = []  # A heap of starts, negated priorities and ids. Some are outdated.
+        self._lock = threading.RLock()
 
     def refusal_of(self, task: Object) -> BatonError | None:
         if mistake := next(_mistakes_in(task), None):
@@ -49,7 +65,7 @@ class Rules:
             return BatonError("a task may have 1 MiB of arguments and 16 KiB of headers", code="too_large")
         if not self._tasks.keys() >= {*task.get("after", ())}:
             return BatonError("it runs after a task that does not exist", code="not_found")
-        is_full = "parent" in task and self._open_children(task["parent"]) >= 1024
+        is_full = "parent" in task and len(self.open_children[task["parent"]]) >= 1024
         return BatonError("its parent has 1,024 unfinished children, which is the limit", code="too_large") if is_full else None
 
     def delay(self, task: Object, delay: float | None = None) -> None:
@@ -58,17 +74,41 @@ class Rules:
             delay = datetime.fromisoformat(task["runAt"]).timestamp() - time.time() if "runAt" in task else task.get("delay", 0)
         task["dueAt"] = self._now + delay
 
+    def add(self, task: Object) -> None:
+        self.delay(task)
+        if key := task.get("latest", task.get("orderKey")):
+            self._ahead[task["taskId"]] = self._last_with_key.get((task["queue"], key))
+            self._last_with_key[task["queue"], key] = task
+
+    def changed(self, task: Object) -> None:
+        """Must follow each change to a task, except for the start of an attempt."""
+        task_id, parent = task["taskId"], task.get("parent", "")
+        with self._lock:
+            self._touch(task_id, *self._held_up_by.pop(task_id, ()))
+            if parent in self._tasks:
+                self._touch(parent)
+            is_failed = task["status"] in ("FAILED", "CANCELLED") and not (task.get("awaited") or task.get("discarded"))
+            for children, belongs in (self.open_children, task["status"] not in ENDED), (self._failed_children, is_failed):
+                (children[parent].add if belongs else children[parent].discard)(task_id)
+
     def round(self, may_run: Callable[[Object], bool]) -> Iterator[Object]:
         """Yields the task that runs next, as many times as there are unfinished tasks."""
-        for _ in [task for task in self._tasks.values() if task["status"] not in ENDED]:
+        self._touch(*(unfinished := [task["taskId"] for task in self._tasks.values() if task["status"] not in ENDED]))
+        for _ in unfinished:
             self._settle()
-            if not (waiting := [task for task in self._tasks.values() if may_run(task) and task["state"] in ("ready", "delayed")]):
+            while self._waiting:
+                start, _, number = heappop(self._waiting)
+                task = self._tasks[str(number)]
+                if may_run(task) and task["state"] in ("ready", "delayed") and start == max(task["dueAt"], self._now):
+                    break
+            else:
                 return
-            task = min(waiting, key=lambda task: (max(task["dueAt"], self._now), -int(task.get("priority", 5))))
-            self._now = max(task["dueAt"], self._now)
+            self._now = start
             yield task
+            self.changed(task)
 
     def show(self, task: Object) -> Object:
+        self._touch(task["taskId"])  # The clock may have reached its start.
         self._settle()
         info = {name: task[name] for name in _SHOWN if name in task and not (name == "progress" and task["status"] in ENDED)}
         if task["status"] in _STATES:
@@ -77,7 +117,7 @@ class Rules:
             info["status"] = "PENDING" if task["state"] == "ready" else "SCHEDULED"
             info |= {"waitsFor": {"signal": task["waitsFor"]["signal"]}} if "signal" in task.get("waitsFor", ()) else {}
         info["attempts"] = task.get("attempts", 0) - ("waitsFor" in task)  # An attempt that ends by waiting does not count.
-        return {**info, "priority": int(task.get("priority", 5)), "childrenOpen": self._open_children(task["taskId"])}
+        return {**info, "priority": int(task.get("priority", 5)), "childrenOpen": len(self.open_children[task["taskId"]])}
 
     def closes_circle(self, task: Object, old: Object) -> bool:
         """Tells whether the task runs after another one that waits for the task that it would replace."""
@@ -94,34 +134,46 @@ class Rules:
             if other is not task:
                 yield other
 
-    def _open_children(self, task_id: str) -> int:
-        return sum(task.get("parent") == task_id and task["status"] not in ENDED for task in self._tasks.values())
+    def _touch(self, *task_ids: str) -> None:
+        sweep, reached = self._sweep
+        for number in map(int, task_ids):
+            heappush(self._stale, (sweep + (number <= reached), number))
 
     def _settle(self) -> None:
-        """Gives each task its state, and ends those whose dependencies or children decide that."""
-        while True:
-            keys: set[tuple[str, object]] = set()
-            if not [task for task in self._tasks.values() if task["status"] not in ENDED and self._ends(task, keys)]:
-                return
+        """Gives the stale tasks their states, and ends those whose dependencies or children decide that."""
+        with self._lock:
+            while self._stale:
+                self._sweep = heappop(self._stale)
+                if (task := self._tasks[str(self._sweep[1])])["status"] not in ENDED:
+                    self._update(task)
+            self._sweep = (0, 0)
 
-    def _ends(self, task: Object, keys: set[tuple[str, object]]) -> bool:
-        """`keys` collects the ordering keys of the unfinished tasks."""
-        returned, policy = task["status"] == "RETURNED", task.get("onFailed", "fail")
-        awaited = [child for child in self._tasks.values() if child.get("parent") == task["taskId"]
-                   and not (child.get("awaited") or child.get("discarded"))] if returned else self._dependencies(task)
+    def _deciding_children(self, task_id: str) -> list[Object]:
+        """One failed and one unfinished child stand for all."""
+        unfinished = (child for child in self.open_children[task_id] if not self._tasks[child].get("awaited"))
+        return [self._tasks[child] for children in (self._failed_children[task_id], unfinished) for child in islice(children, 1)]
+
+    def _update(self, task: Object) -> None:
+        task_id, returned, policy = task["taskId"], task["status"] == "RETURNED", task.get("onFailed", "fail")
+        while (ahead := self._ahead.get(task_id)) and ahead["status"] in ENDED:
+            self._ahead[task_id] = self._ahead[ahead["taskId"]]
+        awaited = self._deciding_children(task_id) if returned else self._dependencies(task)
         missing = [other for other in awaited if other["status"] != "SUCCESS" and not (other["status"] in ENDED and policy == "ignore")]
         if policy == "fail" and (failed := [other["taskId"] for other in missing if other["status"] in ENDED]):
             reason = "one of its children failed" if returned else f"it was to run after task {failed[0]}, which failed"
             task.update(status="FAILED", reason=reason)
         elif returned and not missing:
             task["status"] = "SUCCESS"
-        is_due = self._is_due(task)
-        key, parent = (task["queue"], task.get("latest", task.get("orderKey"))), self._tasks.get(task.get("parent", ""), {})
+        if task["status"] in ENDED:
+            return self.changed(task)
+        is_due, parent = self._is_due(task), self._tasks.get(task.get("parent", ""), {})
         if task.get("withCompletion") and (parent["status"], parent["token"]) == ("RUNNING", task["parentToken"]):
             task["state"] = "pending"
-        elif missing or (key[1] and key in keys) or not (is_due or "delay" in task.get("waitsFor", ())):
+            missing.append(parent)
+        elif missing or ahead or not (is_due or "delay" in task.get("waitsFor", ())):
             task["state"] = "blocked"
         else:
             task["state"] = "ready" if is_due and task["dueAt"] <= self._now else "delayed"
-        keys.add(key)
-        return task["status"] in ENDED
+            heappush(self._waiting, (max(task["dueAt"], self._now), -int(task.get("priority", 5)), int(task_id)))
+        for other in filter(None, [*missing, ahead]):
+            self._held_up_by[other["taskId"]].add(task_id)

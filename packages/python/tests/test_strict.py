@@ -4,13 +4,14 @@ import asyncio
 import json
 import re
 import runpy
+import sys
 from contextlib import nullcontext, suppress
 from contextvars import ContextVar
 from types import SimpleNamespace
 
 import pytest
 
-from baton_client import current_job
+from baton_client import App, current_job
 from support import ROOT, raises, wait_for
 
 
@@ -112,3 +113,36 @@ def test_no_context_variable_reaches_the_next_task_of_a_drain(app, recorder, in_
     runs = [task.send() for task in [app.task(name="plain")(plain), app.task(name="awaited")(awaited)] * 2]
     asyncio.run(recorder.drain_async()) if in_loop else recorder.drain()
     assert [run.result() for run in runs] == [None] * 4
+
+
+def lines_run_for(shape, count):
+    """Sends, drains and reads tasks, and counts the lines that the stand-in runs meanwhile."""
+    app, runs, lines = App(), [], 0
+    leaf = app.task(name="leaf")(lambda: None)
+    parents = {"children": lambda: runs.extend(current_job().spawn(leaf.call(), with_completion=True) for _ in range(count)),
+               "gather": lambda: current_job().gather("all", [leaf.call()] * count)}
+
+    def trace(frame, event, argument):
+        nonlocal lines
+        lines += 1
+        return trace if frame.f_code.co_filename.endswith(("strict.py", "recorder.py")) else None
+
+    with app.testing(strict=True) as recorder:
+        before = sys.gettrace()
+        sys.settrace(trace)
+        try:
+            if shape in parents:
+                runs.append(app.task(name="parent")(parents[shape]).send())
+            for number in range(0 if shape in parents else count):
+                options = {"after": runs[-1:], "key": str(number), "order_key": "one", "delay": count - number}
+                runs.append(leaf.options(**{shape: options[shape]}).send())
+            recorder.drain()
+            assert {run.status() for run in runs} == {"SUCCESS"}
+        finally:
+            sys.settrace(before)
+    return lines
+
+
+@pytest.mark.parametrize("shape", ["delay", "after", "key", "order_key", "children", "gather"])
+def test_the_work_of_the_strict_stand_in_grows_with_the_number_of_tasks_and_no_faster(shape):
+    assert lines_run_for(shape, 300) < 12 * lines_run_for(shape, 30)

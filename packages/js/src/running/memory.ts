@@ -19,7 +19,7 @@ import {
   type Update,
 } from "../values/records.js";
 import { Attempt, type Host, type Runner } from "./attempt.js";
-import { finish, Rules, type Stored } from "./strict.js";
+import { finish, Groups, Rules, type Stored } from "./strict.js";
 
 const DEFAULT_ATTEMPTS = 5;
 const DRAIN_ATTEMPTS_MAX = 10_000;
@@ -39,6 +39,8 @@ export interface Testing {
 
 type Entry = Stored & { call: Outgoing; uid: string; attempt: number; output: LogPiece[]; checkpoint?: string };
 
+const nameOf = (queue: string, key?: string) => JSON.stringify([queue, key]);
+
 export class MemoryBroker implements Broker, Testing {
   readonly sent: Testing["sent"][number][] = [];
   readonly published: Testing["published"][number][] = [];
@@ -46,6 +48,9 @@ export class MemoryBroker implements Broker, Testing {
   readonly warn: Warn;
   readonly #rules: Rules<Entry> | undefined;
   readonly #entries = new Map<string, Entry>();
+  readonly #byKey = new Groups<Entry>();
+  readonly #byParentToken = new Groups<Entry>();
+  readonly #latest = new Map<string, Entry>();
   readonly #handlers: Runner;
   readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update) };
   #claims = 0;
@@ -82,7 +87,12 @@ export class MemoryBroker implements Broker, Testing {
       if (task.latest) this.#replaceBy(task, taskId);
       const info: Entry["info"] = { taskId, queue: task.queue, status: "PENDING", state: "ready", failures: 0, logs: [] };
       const dueAt = (this.#rules?.now ?? 0) + ((Date.parse(String(task.runAt)) - Date.now()) / 1000 || Number(task.delay ?? 0));
-      this.#entries.set(taskId, { task, call, info, uid: task.uid ?? randomUUID(), attempt: 1, output: [], dueAt });
+      const entry: Entry = { task, call, info, uid: task.uid ?? randomUUID(), attempt: 1, output: [], dueAt };
+      this.#entries.set(taskId, entry);
+      if (task.requestId) this.#byKey.of(nameOf(task.queue, task.requestId)).add(entry);
+      if (task.latest) this.#latest.set(nameOf(task.queue, task.latest), entry);
+      if (task.withCompletion) this.#byParentToken.of(String(task.parentToken)).add(entry);
+      this.#rules?.add(entry);
       return { taskId };
     });
   }
@@ -104,11 +114,11 @@ export class MemoryBroker implements Broker, Testing {
 
   /** The last progress stays in sight, as for a follower that was there in time. */
   async news(id: string, cursor: string): Promise<News> {
-    this.#rules?.settle();
+    this.#rules?.settle(this.#entry(id));
     const { info, output } = this.#entry(id);
     const news = { info: { ...info }, pieces: output.slice(Number(cursor)), cursor: String(output.length), more: false };
-    const isIdle = [...this.#entries.values()].every((other) => other.info.status !== "RUNNING");
-    if (cursor && news.pieces.length === 0 && isIdle && !hasEnded(info)) {
+    const isIdle = () => [...this.#entries.values()].every((other) => other.info.status !== "RUNNING");
+    if (cursor && news.pieces.length === 0 && !hasEnded(info) && isIdle()) {
       throw Object.assign(new TimeoutError(`task ${id} has not ended: under app.testing(), tasks run only in drain()`), {
         retryable: false,
       });
@@ -125,12 +135,13 @@ export class MemoryBroker implements Broker, Testing {
       throw new BatonError("too_large", `the task already has ${SIGNALS_MAX} signals, which is the limit`);
     }
     info.signals = signals;
+    this.#rules?.changed(this.#entry(id));
   }
 
   async cancel(id: string): Promise<void> {
     const status = this.#rules?.show(this.#entry(id)).status;
     if (status === "SUCCESS" || status === "FAILED") throw new BatonError("conflict", `task ${id} has already ended`);
-    finish(this.#entry(id), "CANCELLED");
+    this.#cancel(this.#entry(id));
   }
 
   async maxTasks(): Promise<number> {
@@ -153,19 +164,16 @@ export class MemoryBroker implements Broker, Testing {
     for (const { info } of this.#entries.values()) if (info.waitsFor?.delay) delete info.waitsFor;
     for (let round = 0; round < DRAIN_ROUNDS_MAX; round++) {
       const before = this.#claims;
-      await (this.#rules ? this.#runByRules(this.#rules) : this.#runRound());
+      if (!this.#rules) await this.#runRound();
+      else for (const entry of this.#rules.round(({ task }) => this.#handlers.serves(task.taskType))) await this.#attempt(entry);
       if (this.#claims === before) return;
     }
     throw invalid("drain() does not come to an end: a workflow keeps sleeping or gathering");
   }
 
-  /** Makes as many attempts as there are unfinished tasks. */
-  async #runByRules(rules: Rules<Entry>): Promise<void> {
-    for (let left = [...this.#entries.values()].filter(({ info }) => !hasEnded(info)).length; left > 0; left--) {
-      const entry = rules.next(({ task }) => this.#handlers.serves(task.taskType));
-      if (!entry) return;
-      await this.#attempt(entry);
-    }
+  #cancel(entry: Entry): void {
+    finish(entry, "CANCELLED");
+    this.#rules?.changed(entry);
   }
 
   async #runRound(): Promise<void> {
@@ -185,6 +193,7 @@ export class MemoryBroker implements Broker, Testing {
   #isDue({ info }: Entry): boolean {
     const { taskId, status, waitsFor, signals = {} } = info;
     if (hasEnded(info) || status === "RUNNING") return false;
+    if (waitsFor?.children && this.#rules) return this.#rules.openChildren.of(taskId).size === 0;
     if (waitsFor?.children) return [...this.#entries.values()].every((other) => other.task.parent !== taskId || hasEnded(other.info));
     return !waitsFor || Object.hasOwn(signals, waitsFor.signal ?? "");
   }
@@ -214,9 +223,9 @@ export class MemoryBroker implements Broker, Testing {
       return op;
     }
     if (ending.op === "release") info.waitsFor = { delay: ending.delay };
-    for (const child of this.#entries.values()) {
-      child.discarded ||= child.task.withCompletion && child.task.parentToken === claim.token;
-      if (child.discarded) finish(child, "CANCELLED");
+    for (const child of this.#byParentToken.of(claim.token)) {
+      child.discarded = true;
+      this.#cancel(child);
     }
     if (ending.op === "fail") {
       info.reason = ending.reason;
@@ -259,7 +268,7 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   #replaceBy(task: NewTask, id: string): void {
-    const old = [...this.#entries.values()].findLast((other) => other.task.queue === task.queue && other.task.latest === task.latest);
+    const old = this.#latest.get(nameOf(task.queue, task.latest));
     if (!old || old.info.attempts || hasEnded(old.info)) return;
     const awaited = new Set(this.#dependencies(task));
     for (const { taskId } of awaited) {
@@ -269,13 +278,11 @@ export class MemoryBroker implements Broker, Testing {
       }
     }
     old.info.replacedBy = id;
-    finish(old, "CANCELLED");
+    this.#cancel(old);
   }
 
   #withKey(queue: string, key: string): Entry | undefined {
-    return [...this.#entries.values()].find(({ task, info }) => {
-      return task.queue === queue && task.requestId === key && !(task.withCompletion && info.status === "CANCELLED");
-    });
+    return [...this.#byKey.of(nameOf(queue, key))].find(({ task, info }) => !(task.withCompletion && info.status === "CANCELLED"));
   }
 
   #entry(id: string): Entry {
