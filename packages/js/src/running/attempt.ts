@@ -5,8 +5,8 @@ import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
-import type { WorkerHooks } from "./hooks.js";
 import type { Log } from "./log.js";
+import type { WorkerHooks } from "./worker-hooks.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
 
