@@ -91,7 +91,12 @@ export class Handlers implements Runner {
       ending = served ? await this.#call(served, attempt, state, job) : endingOfUnknown(attempt, this.log.warn);
     } catch (thrown) {
       error = thrown;
-      ending = endingOfError(thrown, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
+      try {
+        ending = endingOfError(thrown, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
+      } catch (mistake) {
+        ending = { op: "fail", reason: String(mistake) };
+        error = new Error(ending.reason, { cause: thrown });
+      }
     }
     if (attempt.lost && attempt.stopped) {
       const { reason } = attempt.signal;
@@ -100,7 +105,6 @@ export class Handlers implements Runner {
       ending = attempt.stopped;
     }
     if (ending.op === "fail" && (attempt.stopped || !attempt.lost)) {
-      attempt.host.decide?.(attempt, ending);
       await this.report(attempt, ending, error ?? new Error(ending.reason), job);
     }
     attempt.end();
@@ -149,14 +153,16 @@ export class Handlers implements Runner {
     await attempt.reported;
   }
 
-  async #report(attempt: Attempt, { reason, dead }: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
-    const log = (text: string, thrown: unknown) => {
-      const stored = this.log.error(text, thrown, !attempt.host.isWorker);
-      if (stored) attempt.log(stored, "stderr");
+  async #report(attempt: Attempt, ending: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
+    const log = (text: string, thrown: unknown, reason?: string) => {
+      const stored = this.log.error(text, thrown, { reason, ifAsked: !attempt.host.isWorker });
+      if (stored.trace) attempt.log(stored.trace, "stderr");
+      return stored.reason;
     };
     const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";
-    log(`${describe(attempt.claim)} failed${when}: ${reason.slice(0, 500)}`, error);
-    if (this.lastFailureHooks.all.length === 0 || !(dead || (await this.#isLast(attempt)))) return;
+    ending.reason = log(`${describe(attempt.claim)} failed${when}`, error, ending.reason);
+    attempt.host.decide?.(attempt, ending);
+    if (this.lastFailureHooks.all.length === 0 || !(ending.dead || (await this.#isLast(attempt)))) return;
     for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));

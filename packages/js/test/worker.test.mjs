@@ -125,6 +125,34 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     assert.doesNotMatch(stored, /hunter2/);
   });
 
+  for (const [kind, setup] of Object.entries({
+    "a replaced console": "const print = console.error; console.error = (...values) => print(mask(format(...values)));",
+    "a wrapped stream": "const write = process.stderr.write.bind(process.stderr); process.stderr.write = (text) => write(mask(text));",
+    nothing: "",
+  })) {
+    it(`shows a reason and a step's error as ${kind} masks them, and replays the error unchanged`, async () => {
+      const source = `${PRELUDE} import { format } from "node:util";
+        const mask = (text) => text.replaceAll("hunter2", "***");
+        ${setup}
+        const app = new App();
+        const task = app.task("pay", { queue: "${kind.replaceAll(" ", ".")}", attempts: 1 }, async (_, job) => {
+          const error = await job.step("card", () => Promise.reject(new RangeError("bad token hunter2"))).catch((error) => error);
+          await job.sleep("nap", 0.01);
+          throw error;
+        });
+        app.work();
+        const run = await task.send();
+        await run.wait().catch(() => console.log(run.id));
+        await app.close();`;
+      const id = (await program(source, cluster.url)).stdout.trim();
+      const get = async (path) => (await fetch(`${cluster.url}/api/v1/tasks/${id}${path}`)).json();
+      const [{ reason }, { steps }] = [await get(""), await get("/checkpoint")];
+      assert.equal(reason, `step 'card': RangeError: bad token ${setup ? "***" : "hunter2"}`);
+      assert.equal(steps[0].error, setup ? "RangeError" : "RangeError: bad token hunter2");
+      assert.equal(steps[0].raised.message, "bad token hunter2");
+    });
+  }
+
   it("stores no stack that the application's logger has not printed", async () => {
     assert.doesNotMatch((await logsOf("silent", "", "{ logger: { warn() {}, error() {} } }")).stored, /declined|bad token/);
   });

@@ -30,7 +30,7 @@ export interface Runner {
   serves(name: string): boolean;
   /** Never throws. */
   run(attempt: Attempt): Promise<Ending>;
-  /** Logs an ending that is a failure, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */
+  /** Logs a failure, masks its reason, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */
   report(attempt: Attempt, ending: Ending, error: unknown): Promise<void>;
 }
 

@@ -30,23 +30,19 @@ function decisive(thrown: unknown, attempt: Attempt): unknown {
 /** Children stay failed until somebody redrives them. */
 const isFinal = (error: unknown): error is Error => error instanceof GiveUp || error instanceof ChildFailed;
 
-/** `prefixOf` returns the start of the reason, which names the step that an error came from. */
+/** `prefixOf` returns the start of the reason, which names the step that an error came from. Throws for an invalid delay. */
 export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (error: unknown) => string): Ending {
-  try {
-    const error = decisive(thrown, attempt);
-    if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
-    if (attempt.sends.postponesForMemory(error)) {
-      attempt.log(`[baton: postponed by ${MEMORY_FULL_DELAY} s, because a send was refused: ${(error as Error).message}]`);
-      return { op: "release", delay: MEMORY_FULL_DELAY, memoryFull: true };
-    }
-    const delay = error instanceof Retry && error.delay !== undefined ? secondsLeft(error.delay, "the delay") : undefined;
-    const dead = isFinal(error);
-    const summary = isError(error) ? String(error) : stacksOf(thrown);
-    const reason = prefixOf(error) + ((dead && error.message) || summary);
-    return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
-  } catch (mistake) {
-    return { op: "fail", reason: String(mistake) };
+  const error = decisive(thrown, attempt);
+  if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
+  if (attempt.sends.postponesForMemory(error)) {
+    attempt.log(`[baton: postponed by ${MEMORY_FULL_DELAY} s, because a send was refused: ${(error as Error).message}]`);
+    return { op: "release", delay: MEMORY_FULL_DELAY, memoryFull: true };
   }
+  const delay = error instanceof Retry && error.delay !== undefined ? secondsLeft(error.delay, "the delay") : undefined;
+  const dead = isFinal(error);
+  const summary = isError(error) ? String(error) : stacksOf(thrown);
+  const reason = prefixOf(error) + ((dead && error.message) || summary);
+  return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
 }
 
 /** During a deployment, a newer worker may soon know the type. */

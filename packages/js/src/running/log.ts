@@ -4,6 +4,7 @@ import { invalid } from "../values/errors.js";
 import { isError, isRecord } from "../values/values.js";
 import { hasWrappedStream, isOriginal, outputOf } from "./console.js";
 import { inContext } from "./context.js";
+import { entriesOfWinston, maskLike, tapPino } from "./masking.js";
 
 const CAUSES_MAX = 32;
 const TELLING_FIELD = /^(name|code|status|statusCode)$/;
@@ -38,18 +39,28 @@ export class Log {
 
   readonly warn = (text: string): void => inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
 
+  /** False only for the runtime's own console on its own streams. */
+  get mayMask(): boolean {
+    return (this.#given ?? console) !== console || !isOriginal("error") || hasWrappedStream();
+  }
+
   /**
-   * Returns the text for the task's log, which has passed the application's levels and masking.
+   * Returns the reason and the stacks as the cluster may store them, after the application's levels and masking.
    * With `ifAsked`, an application that has given no logger gets nothing on its console.
    */
-  error(text: string, thrown: unknown, ifAsked = false): string {
+  error(text: string, thrown: unknown, { reason = "", ifAsked = false } = {}): { reason: string; trace: string } {
     const trace = stacksOf(thrown);
-    if (ifAsked && !this.#given) return this.taskLogs ? trace : "";
-    const write = (logger: Logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, oneLine(text), thrown, trace));
+    const unmasked = { reason, trace: this.taskLogs ? trace : "" };
+    if (ifAsked && !this.#given) return unmasked;
+    const entries: string[] = [];
+    const write = (logger: Logger) => {
+      Reflect.apply(logger.error, tapPino(logger, entries), argumentsFor(logger, text, reason, thrown, trace));
+      if ("transports" in logger) entries.push(...entriesOfWinston(logger, `${oneLine(text)}: ${reason}\n${trace}`));
+    };
     const output = outputOf(() => this.#write(write));
-    if (!this.taskLogs) return "";
-    const isPlain = (this.#given ?? console) === console && isOriginal("error") && !(hasWrappedStream() && output);
-    return isPlain ? trace : output.slice(0, ERROR_LENGTH_MAX);
+    if (output && this.mayMask) entries.push(output);
+    if (entries.length > 0) return { reason: maskLike(entries, reason), trace: maskLike(entries, unmasked.trace) };
+    return (this.#given ?? console) === console && isOriginal("error") ? unmasked : { reason, trace: "" };
   }
 
   /** A logger that throws must not end the worker. */
@@ -62,7 +73,8 @@ export class Log {
   }
 }
 
-function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: string): unknown[] {
+function argumentsFor(logger: Logger, text: string, reason: string, thrown: unknown, trace: string): unknown[] {
+  const message = oneLine(reason ? `${text}: ${reason.slice(0, 500)}` : text);
   const error = isError(thrown) ? thrown : Object.assign(new Error(trace), { stack: trace });
   // The console and pino would print all fields of the error itself. Sentry's integrations for them need an Error.
   const copy = (stack?: string) => Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack });
@@ -70,7 +82,8 @@ function argumentsFor(logger: Logger, message: string, thrown: unknown, trace: s
     return [message.replaceAll("%", "%%"), Object.defineProperty(copy(error.stack), inspect.custom, { value: () => `\n${trace}` })];
   }
   if ("transports" in logger) return [{ message, stack: trace }]; // winston
-  if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, message]; // pino and bunyan
+  // In the message of pino or bunyan, the reason would bypass `redact` and the serializer of `err`.
+  if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, oneLine(text)];
   return [message, "verbose" in logger ? trace : error]; // NestJS has `verbose`, and takes a stack as text.
 }
 

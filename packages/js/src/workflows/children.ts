@@ -25,6 +25,7 @@ export interface Client {
   outcome(id: string): Promise<TaskInfo>;
   maxTasks(queue: string): Promise<number>;
   readonly warn: Warn;
+  mayMask(): boolean;
 }
 
 type Outcome = { value?: unknown; reason?: string };

@@ -38,10 +38,12 @@ export class StepErrors {
     this.#steps = steps;
   }
 
-  add(step: Step, error: unknown): void {
+  /** No logger sees an error that the handler catches. So if the application may mask, the step shows only the error's name. */
+  add(step: Step, error: unknown, mayMask: boolean): void {
     const raised = describe(error);
     this.#thrown.set(step.name, error);
-    this.#recent.push({ ...step, end: Date.now(), error: `${raised.name}: ${raised.message}`.slice(0, TEXT_MAX), raised });
+    const shown = mayMask ? raised.name || "Error" : `${raised.name}: ${raised.message}`;
+    this.#recent.push({ ...step, end: Date.now(), error: shown.slice(0, TEXT_MAX), raised });
   }
 
   addGather(name: string, error: unknown): void {

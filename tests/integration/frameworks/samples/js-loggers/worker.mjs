@@ -1,10 +1,14 @@
-// A worker whose one task fails. Its argument names the logger, and each logger masks the token in its own way.
+// A worker whose tasks fail. Its argument names the logger, and each logger masks the token in its own way.
 import { ConsoleLogger, Logger } from "@nestjs/common";
-import { App } from "baton-client";
+import { App, Retry } from "baton-client";
 import pino from "pino";
 import winston from "winston";
 
 const mask = (text) => text.replaceAll("hunter2", "***");
+const maskError = ({ message, stack }) => ({ message: mask(message), stack: mask(stack) });
+const maskingFormat = winston.format.printf(({ level, message, stack }) => mask(`${level} ${message} ${stack}`));
+const maskMessage = winston.format((info) => Object.assign(info, { message: mask(info.message) }));
+const file = (options) => new winston.transports.File({ filename: "worker.log", ...options });
 
 class MaskingLogger extends ConsoleLogger {
   error(...values) {
@@ -12,12 +16,24 @@ class MaskingLogger extends ConsoleLogger {
   }
 }
 
+function logMethod([fields, message], method) {
+  method.call(this, fields.err ? { err: maskError(pino.stdSerializers.err(fields.err)) } : fields, message);
+}
+
 const loggers = {
   pino: () => pino({ hooks: { streamWrite: mask } }),
-  winston() {
-    const format = winston.format.printf(({ level, message, stack }) => mask(`${level} ${message} ${stack}`));
-    return winston.createLogger({ format, transports: [new winston.transports.Console()] });
-  },
+  "pino-child": () => loggers.pino().child({ module: "tasks" }),
+  "pino-log-method": () => pino({ hooks: { logMethod } }),
+  "pino-serializer": () => pino({ serializers: { err: pino.stdSerializers.wrapErrorSerializer(maskError) } }),
+  "pino-redact": () => pino({ redact: ["err.message", "err.stack"] }),
+  "pino-plain": () => pino(),
+  "pino-quiet": () => pino({ level: "fatal" }),
+  winston: () => winston.createLogger({ format: maskingFormat, transports: [new winston.transports.Console()] }),
+  "winston-file": () => winston.createLogger({ format: maskingFormat, transports: [file()] }),
+  "winston-message": () => winston.createLogger({ format: winston.format.combine(maskMessage(), winston.format.json()), transports: [file()] }),
+  "winston-transport": () => winston.createLogger({ transports: [new winston.transports.Console(), file({ format: maskingFormat })] }),
+  "winston-plain": () => winston.createLogger({ transports: [file()] }),
+  "winston-quiet": () => winston.createLogger({ levels: { fatal: 0, error: 1, warn: 2 }, level: "fatal", transports: [file()] }),
   nest() {
     Logger.overrideLogger(new MaskingLogger());
     return new Logger("Baton");
@@ -29,6 +45,12 @@ function divide() {
   throw Object.assign(error, { request: "a field with secrets" });
 }
 
+function logIn() {
+  throw new Error('the "shop" refuses\ntoken=hunter2', { cause: new Error("hunter2 has expired") });
+}
+
 const app = new App({ logger: loggers[process.argv[2]]() });
 app.task("calculate", () => divide());
+app.task("logIn", (_, job) => job.step("first try", logIn));
+app.task("retry", () => Promise.reject(new Retry("soon")));
 app.work();
