@@ -153,6 +153,21 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     });
   }
 
+  for (const [kind, crash] of Object.entries({
+    exception: "setImmediate(() => { throw new RangeError('no stock'); })",
+    rejection: "Promise.reject(new RangeError('no stock'))",
+  })) {
+    it(`logs the running task at an uncaught ${kind}, which still ends the process`, async () => {
+      const source = `${PRELUDE} import { writeSync } from "node:fs";
+        const app = new App({ logger: { warn() {}, error: (message, error) => writeSync(1, message + " / " + error + "\\n") } });
+        const task = app.task("crash", { queue: "crash.${kind}", maxTotalAttempts: 1 }, () => new Promise(() => ${crash}));
+        app.work();
+        await task.send();`;
+      const stdout = /^baton: an uncaught exception while running task \d+ \(crash\) \/ RangeError: no stock\n$/;
+      await assert.rejects(program(source, cluster.url), { code: 1, stdout, stderr: /RangeError: no stock/ });
+    });
+  }
+
   it("stores no stack that the application's logger has not printed", async () => {
     assert.doesNotMatch((await logsOf("silent", "", "{ logger: { warn() {}, error() {} } }")).stored, /declined|bad token/);
   });

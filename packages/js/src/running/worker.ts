@@ -21,6 +21,12 @@ import { stopAtSignals } from "./signals.js";
 
 const INTERRUPTIONS_MAX = 1000;
 
+/** The workers share one listener, since Node.js warns of more than ten. */
+const crashLoggers = new Set<(error: unknown) => void>();
+function logCrash(error: unknown): void {
+  for (const log of crashLoggers) log(error);
+}
+
 export interface WorkOptions {
   /** How many handlers may run at once, from 1 (the default) to 1,024. */
   concurrency?: number | undefined;
@@ -129,7 +135,10 @@ export class Worker {
     thread.on("error", (error) => {
       this.#failure = error;
     });
+    crashLoggers.add(this.#logCrash);
+    process.off("uncaughtExceptionMonitor", logCrash).on("uncaughtExceptionMonitor", logCrash);
     await new Promise((resolve) => thread.on("exit", resolve));
+    crashLoggers.delete(this.#logCrash);
     this.#refresh();
     for (const attempt of this.#attempts.values()) attempt.lose(new ClaimLost("the worker has stopped"));
     // A hook of onLastFailure that hangs must not keep the worker from stopping.
@@ -172,6 +181,12 @@ export class Worker {
     const report = this.#handlers.report(attempt, ending, error).finally(() => this.#reports.delete(report));
     this.#reports.add(report);
   }
+
+  /** After a task's last attempt, no other process would log it. */
+  readonly #logCrash = (error: unknown): void => {
+    const tasks = [...this.#attempts.values()].map(({ claim }) => describe(claim));
+    if (tasks.length > 0) this.#handlers.log.error(`an uncaught exception while running ${tasks.join(", ")}`, error);
+  };
 
   /** A process that has died could log nothing, so the process that gets its task does so. */
   #logInterruption(claim: Claim): void {
