@@ -168,6 +168,33 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     });
   }
 
+  for (const [cause, [options, handler]] of Object.entries({
+    "an error": [{ attempts: 1 }, () => Promise.reject(new Error("no"))],
+    GiveUp: [{}, () => Promise.reject(new GiveUp("no"))],
+    "a time limit": [{ attempts: 1, timeout: 1 }, (_, job) => once(job.signal, "abort")],
+    "a grace period": [{ attempts: 1, timeout: 1 }, () => new Promise(() => {})],
+  })) {
+    it(`calls onLastFailure again if the worker is killed in the hook after ${cause}`, slow, async (t) => {
+      const { app, seen } = setUp(t);
+      const queue = `killed.${cause.replaceAll(" ", ".")}`;
+      const run = await app.task("doomed", { queue, ...options }, handler).send();
+      // The hook's requests give an ending that was sent too early the time to arrive.
+      const source = `import { once } from "node:events"; import { App, GiveUp } from "baton-client";
+        const app = new App();
+        app.task("doomed", { queue: "${queue}" }, ${handler});
+        app.onLastFailure(async (job) => {
+          for (let looks = 0; looks < 10; looks++) await app.run(job.id).info();
+          process.kill(process.pid, "SIGKILL");
+        });
+        app.work({ lease: 3, grace: 0.5 });`;
+      await assert.rejects(program(source, cluster.url), { signal: "SIGKILL" });
+      app.onLastFailure((job) => seen.push(job.attempt));
+      app.work({ grace: 0.5 });
+      await assert.rejects(run.wait(soon), { code: "task_failed" });
+      assert.deepEqual(seen, [2]);
+    });
+  }
+
   it("stores no stack that the application's logger has not printed", async () => {
     assert.doesNotMatch((await logsOf("silent", "", "{ logger: { warn() {}, error() {} } }")).stored, /declined|bad token/);
   });

@@ -178,7 +178,10 @@ export class Worker {
   }
 
   #report(attempt: Attempt, ending: Ending, error: unknown): void {
-    const report = this.#handlers.report(attempt, ending, error).finally(() => this.#reports.delete(report));
+    const report = this.#handlers.report(attempt, ending, error).finally(() => {
+      this.#reports.delete(report);
+      this.#tell({ kind: "reported", key: keyOf(attempt.claim) });
+    });
     this.#reports.add(report);
   }
 

@@ -30,6 +30,8 @@ export type ToKeeper =
   | { kind: "update"; key: string; update: Update }
   /** The handler has ended, and only hooks still run. A stop no longer changes the ending. */
   | { kind: "decided"; key: string; ending: Ending }
+  /** The failure of a handler that has outlasted its grace period is logged, and the hooks have ended. */
+  | { kind: "reported"; key: string }
   /** `more` says that further handlers are about to start, whose endings could share a request with this one. */
   | { kind: "end"; key: string; ending: Ending; more: boolean }
   | { kind: "stop"; drain: number };

@@ -24,6 +24,8 @@ const REST = 0.2;
 const PATIENCE = 4;
 /** How long reports may take after the grace period. */
 const LAST_REPORTS = 5;
+/** How much of that time the hooks of onLastFailure may take. */
+const LAST_HOOKS = 3;
 /** Daemons that take no `grace` end a claim a second after its time limit. */
 const GRACE_OF_OLD_DAEMONS = 0.5;
 const REPORTS_MAX = 4;
@@ -40,6 +42,8 @@ interface Held {
   readonly limitAt: number;
   /** Once the handler was told to stop: the claim's ending, and when the handler loses its slot. */
   stop?: { ending: Ending; problem: Problem; until: number };
+  /** Once the worker has stopped waiting for the handler: how long the ending waits for the hooks. */
+  endAt?: number;
   decided?: Ending;
   checkAt: number;
   heartbeatAt: number;
@@ -125,6 +129,8 @@ class Keeper {
       else this.#soon ??= setImmediate(() => this.#advance());
     } else if (message.kind === "decided") {
       held.decided = message.ending;
+    } else if (message.kind === "reported") {
+      held.endAt = 0;
     } else if (!held.ended) {
       held.outbox.add(message.update); // Logs and progress wait for the next tick.
       if (message.update.op === "checkpoint") this.#soon ??= setImmediate(() => this.#advance());
@@ -153,8 +159,12 @@ class Keeper {
       this.#interrupt(held, ending, { code: "claim_superseded", detail: reason });
     }
     if (!held.stop) return;
-    if (time >= Math.min(held.stop.until, held.limitAt + maxGrace)) this.#end(held, held.decided ?? held.stop.ending, held.stop.problem);
-    if (time < held.stop.until) return;
+    if (held.endAt === undefined && time >= Math.min(held.stop.until, held.limitAt + maxGrace)) {
+      held.endAt = Math.min(time + LAST_HOOKS, held.limitAt + maxGrace);
+      this.#tell({ kind: "lost", key: held.key, problem: held.stop.problem });
+    }
+    if (time >= (held.endAt ?? Infinity)) this.#end(held, held.decided ?? held.stop.ending);
+    if (time < held.stop.until || !held.ended) return;
     if (this.#data.grace > 0) this.#warn(`the handler of ${describe(held.claim)} has not ended in its grace period, and loses its slot`);
     this.#running.delete(held.key);
   }
@@ -338,12 +348,11 @@ class Keeper {
     });
   }
 
-  /** Only a claim's first ending counts. `interruption` tells a handler that still runs why its claim has ended. */
-  #end(held: Held, ending: Ending, interruption?: Problem): void {
+  /** Only a claim's first ending counts. */
+  #end(held: Held, ending: Ending): void {
     if (held.ended) return;
     held.ended = true;
     held.outbox.add(ending);
-    if (interruption) this.#tell({ kind: "lost", key: held.key, problem: interruption });
   }
 
   #lose(held: Held, { detail }: Problem): void {
