@@ -58,7 +58,6 @@ export class App {
       maxTasks: (queue) => this.#broker.maxTasks(queue),
       queueAttempts: (queue) => this.#queueAttempts(queue),
       warn: log.warn,
-      mayMask: () => log.mayMask,
     });
     this.name = options.name;
     this.#schedules = new Schedules(options.name);

@@ -40,7 +40,7 @@ export class Log {
   readonly warn = (text: string): void => inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
 
   /** False only for the runtime's own console on its own streams. */
-  get mayMask(): boolean {
+  get #mayMask(): boolean {
     return (this.#given ?? console) !== console || !isOriginal("error") || hasWrappedStream();
   }
 
@@ -58,7 +58,7 @@ export class Log {
       if ("transports" in logger) entries.push(...entriesOfWinston(logger, `${oneLine(text)}: ${reason}\n${trace}`));
     };
     const output = outputOf(() => this.#write(write));
-    if (output && this.mayMask) entries.push(output);
+    if (output && this.#mayMask) entries.push(output);
     if (entries.length > 0) return { reason: maskLike(entries, reason), trace: maskLike(entries, unmasked.trace) };
     return (this.#given ?? console) === console && isOriginal("error") ? unmasked : { reason, trace: "" };
   }

@@ -25,7 +25,6 @@ export interface Client {
   outcome(id: string): Promise<TaskInfo>;
   maxTasks(queue: string): Promise<number>;
   readonly warn: Warn;
-  mayMask(): boolean;
 }
 
 type Outcome = { value?: unknown; reason?: string };

@@ -38,12 +38,10 @@ export class StepErrors {
     this.#steps = steps;
   }
 
-  /** No logger sees an error that the handler catches. So if the application may mask, the step shows only the error's name. */
-  add(step: Step, error: unknown, mayMask: boolean): void {
+  add(step: Step, error: unknown): void {
     const raised = describe(error);
     this.#thrown.set(step.name, error);
-    const shown = mayMask ? raised.name || "Error" : `${raised.name}: ${raised.message}`;
-    this.#recent.push({ ...step, end: Date.now(), error: shown.slice(0, TEXT_MAX), raised });
+    this.#recent.push({ ...step, end: Date.now(), error: `${raised.name}: ${raised.message}`.slice(0, TEXT_MAX), raised });
   }
 
   addGather(name: string, error: unknown): void {

@@ -157,7 +157,7 @@ export class Workflow {
     } catch (error) {
       // A passing shortage must not become the step's saved outcome, even if the handler catches it.
       if (!step.raised && this.#attempt.sends.postponesForMemory(error)) this.#stop({ error });
-      if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error, this.#client.mayMask());
+      if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error);
       throw error;
     } finally {
       this.#running.delete(step.name);
