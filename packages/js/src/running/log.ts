@@ -1,5 +1,5 @@
 // Writes the package's warnings and errors to the application's logger, in the form that this logger prints.
-import { inspect } from "node:util";
+import { inspect, stripVTControlCharacters } from "node:util";
 import { invalid } from "../values/errors.js";
 import { isError, isRecord } from "../values/values.js";
 import { hasWrappedStream, isOriginal, outputOf } from "./console.js";
@@ -7,6 +7,7 @@ import { inContext } from "./context.js";
 import { entriesOfWinston, maskLike, tapPino } from "./masking.js";
 
 const CAUSES_MAX = 32;
+const REASON_SHOWN = 500;
 const TELLING_FIELD = /^(name|code|status|statusCode)$/;
 export const ERROR_LENGTH_MAX = 65536;
 
@@ -33,7 +34,7 @@ export class Log {
     if (logger && !(typeof logger.error === "function" && typeof logger.warn === "function")) {
       throw invalid("the option logger must have the methods error and warn");
     }
-    this.#given = logger;
+    this.#given = logger && "createLogger" in logger && "transports" in logger ? Object(logger).child({}) : logger; // winston's default.
     this.taskLogs = taskLogs ?? true;
   }
 
@@ -54,8 +55,11 @@ export class Log {
     if (ifAsked && !this.#given) return unmasked;
     const entries: string[] = [];
     const write = (logger: Logger) => {
-      Reflect.apply(logger.error, tapPino(logger, entries), argumentsFor(logger, text, reason, thrown, trace));
-      if ("transports" in logger) entries.push(...entriesOfWinston(logger, `${oneLine(text)}: ${reason}\n${trace}`));
+      const values = argumentsFor(logger, text, reason, thrown, trace);
+      // Many formats mask only the message, so they also get the stack as one.
+      const infos = "transports" in logger ? [{ ...Object(values[0]) }, { message: `${text}: ${reason}\n${trace}` }] : [];
+      Reflect.apply(logger.error, tapPino(logger, entries), values);
+      entries.push(...infos.flatMap((info) => entriesOfWinston(logger, info)));
     };
     const output = outputOf(() => this.#write(write));
     if (output && this.#mayMask) entries.push(output);
@@ -74,7 +78,8 @@ export class Log {
 }
 
 function argumentsFor(logger: Logger, text: string, reason: string, thrown: unknown, trace: string): unknown[] {
-  const message = oneLine(reason ? `${text}: ${reason.slice(0, 500)}` : text);
+  const brief = trace.includes(reason.slice(REASON_SHOWN)) ? reason.slice(0, REASON_SHOWN) : reason; // A stack may have an older message.
+  const message = oneLine(reason ? `${text}: ${stripVTControlCharacters(brief)}` : text);
   const error = isError(thrown) ? thrown : Object.assign(new Error(trace), { stack: trace });
   // The console and pino would print all fields of the error itself. Sentry's integrations for them need an Error.
   const copy = (stack?: string) => Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack });
@@ -82,8 +87,8 @@ function argumentsFor(logger: Logger, text: string, reason: string, thrown: unkn
     return [message.replaceAll("%", "%%"), Object.defineProperty(copy(error.stack), inspect.custom, { value: () => `\n${trace}` })];
   }
   if ("transports" in logger) return [{ message, stack: trace }]; // winston
-  // In the message of pino or bunyan, the reason would bypass `redact` and the serializer of `err`.
-  if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, oneLine(text)];
+  // pino and bunyan. Only pino has `bindings`, and in its message the reason would bypass `redact` and the serializer of `err`.
+  if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, "bindings" in logger ? oneLine(text) : message];
   return [message, "verbose" in logger ? trace : error]; // NestJS has `verbose`, and takes a stack as text.
 }
 

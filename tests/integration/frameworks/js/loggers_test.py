@@ -22,14 +22,14 @@ def test_a_failed_attempt_is_an_error_with_name_and_stack_that_has_passed_the_ma
 
 REASON = "step 'first try': Error: the \"shop\" refuses\ntoken=hunter2"
 MASKING = ["pino", "pino-child", "pino-log-method", "pino-serializer", "winston", "winston-file", "winston-message", "winston-transport",
-           "nest"]
+           "winston-default", "nest"]
 
 
-def fail_to_log_in(site, logger):
+def fail_to_log_in(site, logger, name="logIn"):
     """Returns the task's reason, the task's log, and what the worker has printed."""
     site.add_samples("js-loggers")
     worker = site.start(f"node worker.mjs {logger}")
-    assert site.outcome(task := site.send("logIn")) == "dead"
+    assert site.outcome(task := site.send(name)) == "dead"
     assert worker.terminate() == 0
     return site.get(f"/tasks/{task}")["reason"], json.dumps(site.get(f"/tasks/{task}/logs")), worker.said()
 
@@ -47,6 +47,26 @@ def test_an_error_that_pino_redacts_is_neither_printed_nor_stored(site):
     reason, stored, said = fail_to_log_in(site, "pino-redact")
     assert reason.startswith("step 'first try': Error: ***")
     assert not re.search("hunter2|refuses|at logIn", reason + stored + said), reason + stored + said
+
+
+def test_a_cause_that_the_format_leaves_out_is_not_stored(site):
+    reason, stored, _ = fail_to_log_in(site, "winston-no-stack")
+    assert reason == REASON and "expired" not in stored and "at logIn" in stored, stored
+
+
+def test_a_logger_that_does_not_print_the_error_gets_the_reason_in_its_message(site):
+    reason, _, said = fail_to_log_in(site, "like-bunyan")
+    assert reason == REASON.replace("hunter2", "***") and "refuses" in said
+
+
+@pytest.mark.parametrize("logger", ["wrapped-console", "pino-plain", "winston-plain"])
+def test_a_long_reason_with_colours_that_the_stack_lacks_stays_as_it_is(site, logger):
+    reason, _, _ = fail_to_log_in(site, logger, "edit")
+    assert "***" not in reason and "row79" in reason, reason
+
+
+def test_a_masked_number_is_not_stored_although_the_time_of_the_entry_begins_with_it(site):
+    assert fail_to_log_in(site, "pino-pin", "pin")[0] == "Error: pin=***"
 
 
 @pytest.mark.parametrize("logger", ["pino-quiet", "winston-quiet"])

@@ -26,12 +26,21 @@ const loggers = {
   "pino-log-method": () => pino({ hooks: { logMethod } }),
   "pino-serializer": () => pino({ serializers: { err: pino.stdSerializers.wrapErrorSerializer(maskError) } }),
   "pino-redact": () => pino({ redact: ["err.message", "err.stack"] }),
+  "pino-pin": () => pino({ hooks: { streamWrite: (line) => line.replace(/pin=\d+/g, "pin=?") } }),
   "pino-plain": () => pino(),
   "pino-quiet": () => pino({ level: "fatal" }),
   winston: () => winston.createLogger({ format: maskingFormat, transports: [new winston.transports.Console()] }),
   "winston-file": () => winston.createLogger({ format: maskingFormat, transports: [file()] }),
   "winston-message": () => winston.createLogger({ format: winston.format.combine(maskMessage(), winston.format.json()), transports: [file()] }),
   "winston-transport": () => winston.createLogger({ transports: [new winston.transports.Console(), file({ format: maskingFormat })] }),
+  "winston-no-stack": () => winston.createLogger({ format: winston.format.printf(({ message }) => message), transports: [file()] }),
+  "winston-default": () => winston.configure({ format: maskingFormat, transports: [file()] }) ?? winston,
+  // Like bunyan without serializers, it writes the error as JSON, which has no message.
+  "like-bunyan": () => ({ child() {}, warn() {}, error: (...values) => process.stdout.write(`${mask(JSON.stringify(values))}\n`) }),
+  "wrapped-console"() {
+    const { error } = console;
+    console.error = (...values) => error(...values);
+  },
   "winston-plain": () => winston.createLogger({ transports: [file()] }),
   "winston-quiet": () => winston.createLogger({ levels: { fatal: 0, error: 1, warn: 2 }, level: "fatal", transports: [file()] }),
   nest() {
@@ -53,4 +62,9 @@ const app = new App({ logger: loggers[process.argv[2]]() });
 app.task("calculate", () => divide());
 app.task("logIn", (_, job) => job.step("first try", logIn));
 app.task("retry", () => Promise.reject(new Retry("soon")));
+app.task("edit", () => {
+  const error = new Error("the query has failed");
+  throw Object.assign(error, { stack: error.stack, message: Array.from({ length: 80 }, (_, i) => `\x1b[31mrow${i}\x1b[0m`).join(" ") });
+});
+app.task("pin", () => Promise.reject(new Error(`pin=${String(Date.now()).slice(0, 4)}`)));
 app.work();
