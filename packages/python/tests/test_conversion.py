@@ -334,3 +334,12 @@ def test_a_decorator_may_supply_whatever_json_cannot_fill(app, recorder, hint):
         return repr(user)
 
     assert outcome(app, recorder, supplies_first(greet), ID) == repr(ID)
+
+
+@pytest.mark.parametrize("hint", [set[int], frozenset[int], set[int] | None], ids=repr)
+def test_a_set_is_not_taken_for_what_a_decorator_supplies(app, hint):
+    def notify(users: hint, urgent=False):
+        pass
+
+    decorated = functools.wraps(notify)(lambda *args, **kwargs: notify(*args, **kwargs))
+    assert app.task(decorated).call([1, 2]).arguments == {"users": [1, 2]}

@@ -41,7 +41,8 @@ def can_be_sent(hint: Any) -> bool:
         return any(can_be_sent(member) for member in get_args(hint) if member is not NoneType)
     if kind in (Any, object, *_PLAIN, *_SCALARS) or not isinstance(kind, type):
         return True
-    return (issubclass(kind, (Enum, str, int, dict, list, tuple)) or (kind.__module__ == "collections.abc" and issubclass(kind, Iterable))
+    return (issubclass(kind, (Enum, str, int, dict, list, tuple, set, frozenset))
+            or (kind.__module__ == "collections.abc" and issubclass(kind, Iterable))
             or dataclasses.is_dataclass(kind) or hasattr(kind, "__get_pydantic_core_schema__"))
 
 
