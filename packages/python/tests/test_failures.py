@@ -5,6 +5,7 @@ import importlib
 import json
 import logging
 import os
+import re
 import signal
 import sys
 from unittest import mock
@@ -303,6 +304,18 @@ def test_a_logger_that_shortens_its_own_records_does_not_shorten_the_reason_of_a
         run = app.task(name="divide", attempts=1)(lambda: 1 / 0).send()
         recorder.drain()
     assert run.info()["reason"] == "ZeroDivisionError: division by zero"
+
+
+@pytest.mark.parametrize("pattern", ["password=.*", "password=[^&]+"])
+def test_a_logger_that_masks_to_the_end_of_its_records_masks_the_reason_of_a_failure(app, recorder, pattern):
+    def mask(record):
+        record.msg = re.sub(pattern, "password=***", record.msg)
+        return True
+
+    with mock.patch.object(logging.getLogger("shop"), "filters", [mask]):
+        run = app.task(name="log_in", attempts=1)(lambda text: int(text)).send("password=hunter2")
+        recorder.drain()
+    assert run.info()["reason"].endswith("password=***") and "hunter2" not in str(run.info()["logs"])
 
 
 @pytest.mark.parametrize("key", [lambda record: (record.name, record.levelno), lambda record: None], ids=["duplicates", "rate"])

@@ -50,15 +50,19 @@ def masked(text: str) -> str:
     owners: list[logging.Filterer] = [source for source in sources if source.filters]
     for owner in owners + [handler for source in sources for route in routes_of(source) for handler in route]:
         with suppress(Exception):  # A formatter may need fields that only its own records have.
-            record = logger.makeRecord(f"{logger.name}.masking", logging.ERROR, "", 0, _BEGIN + text + _END, (), None)
-            for check in owner.filters:
-                record = filtered(_twin(check), record) or record
-            if isinstance(owner, logging.Logger) and _END not in record.getMessage():
-                continue  # This logger shortens its own records, such as long queries.
-            text = _message_in(record.getMessage())
+            if isinstance(owner, logging.Logger) and _END not in _passed(owner, (". " * len(text))[:len(text)]).getMessage():
+                continue  # This logger shortens even a harmless text, as it would a long query.
+            text = _message_in((record := _passed(owner, text)).getMessage())
             if isinstance(owner, logging.Handler) and _BEGIN in (line := owner.format(record)):
                 text = _message_in(line)
     return text
+
+
+def _passed(owner: logging.Filterer, text: str) -> logging.LogRecord:
+    record = logger.makeRecord(f"{logger.name}.masking", logging.ERROR, "", 0, _BEGIN + text + _END, (), None)
+    for check in owner.filters:
+        record = filtered(_twin(check), record) or record
+    return record
 
 
 def _message_in(line: str) -> str:
