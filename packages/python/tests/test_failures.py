@@ -360,10 +360,11 @@ def test_an_application_that_has_set_up_only_its_own_logger_keeps_its_levels_and
 def test_the_handlers_that_libraries_give_their_own_loggers_are_no_logging_setup(program):
     (installed := program.folder / "site-packages").mkdir()
     (installed / "sentry_sdk.py").touch()
-    (installed / "chatty.py").write_text("import logging\nlogging.getLogger('Chatty.client').addHandler(logging.StreamHandler())")
+    (installed / "chatty").mkdir()  # A namespace package.
+    (installed / "chatty/client.py").write_text("import logging\nlogging.getLogger('Chatty.client').addHandler(logging.StreamHandler())")
     program.write('''
         sys.path.insert(0, os.path.abspath("site-packages"))
-        import chatty, sentry_sdk
+        import chatty.client, sentry_sdk
         logging.getLogger("urllib3").addHandler(logging.NullHandler())
         logging.getLogger("sentry_sdk.errors").addHandler(logging.StreamHandler())
         task(name="chat")(lambda: (logging.getLogger("shop").info("a detail"), 1 / 0))

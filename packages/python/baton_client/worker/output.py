@@ -72,7 +72,8 @@ def _has_logging_setup(own_modules: Iterable[str]) -> bool:
         return True
     packages = {each.name.partition(".")[0] for each in all_loggers() if routes_of(each)}
     is_own = not packages.isdisjoint(name.partition(".")[0] for name in own_modules)
-    return is_own or not all("-packages" in str(getattr(sys.modules.get(name.lower()), "__file__", "")) for name in packages)
+    modules = [sys.modules.get(name.lower()) for name in packages]
+    return is_own or not all("-packages" in str(getattr(module, "__path__", module)) for module in modules)
 
 
 def _find_listeners() -> None:
