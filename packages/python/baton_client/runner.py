@@ -100,7 +100,7 @@ class Runner:
                 self._send(Report(task.token, ending))
 
     def _serve_shared(self, loop: asyncio.AbstractEventLoop, slots: int) -> None:
-        self._threads = ThreadPoolExecutor(slots + 1, "baton")
+        self._threads = ThreadPoolExecutor(2 * slots + 1, "baton")  # For handlers, for telling their failures, and for listening.
         self._tasks: set[asyncio.Task[None]] = set()  # A loop has only weak references to them.
         try:
             loop.run_until_complete(loop.run_in_executor(self._threads, self._listen))

@@ -206,12 +206,45 @@ def test_if_the_process_of_the_hook_is_killed_the_next_process_calls_it_again(pr
 
 
 @slow
+def test_the_hooks_of_many_async_tasks_leave_the_threads_of_the_loop_free(program):
+    program.write('''
+        count = min(32, os.cpu_count() + 4) + 1  # One more than the loop's executor has threads.
+        together = asyncio.Barrier(count)
+        task(name="count")(lambda: count)
+
+        @task
+        async def divide():
+            1 / 0
+
+        @app.on_last_failure
+        async def bury(job, error):
+            await together.wait()
+            await asyncio.to_thread(note, "last")
+    ''')
+    program.work("--concurrency=40")
+    runs = [program.send("divide") for _ in range(program.send("count").result(PATIENCE))]
+    assert [fails(run, "Zero")["attempts"] for run in runs] == [1] * len(program.notes("last"))
+
+
+@slow
+def test_the_hook_of_a_hung_thread_does_not_wait_for_a_slot(program):
+    program.write("task(name='hang')(lambda: (note('hung'), time.sleep(999)))\napp.on_last_failure(lambda job, error: note('last'))")
+    program.work("--threads", "--concurrency=3", "--grace=0")
+    for _ in range(2):
+        program.send("hang")
+    program.await_notes("hung", 2)
+    fails(program.send("hang", timeout=0.5), "timeout")
+    assert program.notes("last")
+
+
+@slow
 def test_a_stopping_worker_reports_a_last_failure_whose_hook_hangs(program, output):
     program.write("task(name='divide')(lambda: 1 / 0)\napp.on_last_failure(lambda job, error: (note('begun'), wait_until('never')))")
     worker, run = program.work("--drain=0", "--grace=0"), program.send("divide")
     program.await_notes("begun")
     stop(worker)
     assert (run.status(), run.info()["attempts"]) == ("FAILED", 1)
+    assert "the worker has stopped before it could tell" in output()
 
 
 @slow

@@ -116,7 +116,7 @@ class Attempt:
             self.on_notice(self.notice(failure))
 
     def notice(self, failure: Failure) -> "Attempt":
-        """A notice takes a slot and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
+        """A notice counts as running and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
         notice = copy.copy(self)
         notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", NOTICE_TIMEOUT
         notice.came_at = notice.end_at = notice.evict_at = math.inf

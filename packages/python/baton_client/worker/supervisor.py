@@ -84,8 +84,8 @@ class Supervisor:
         except ExceptionGroup as failures:
             raise failures.exceptions[0] from None
         finally:
-            for notice in self._waiting:
-                self._log_instead(notice, "no process could tell that to the application")
+            for teller in [*self._waiting, *self._running.values()]:
+                self._log_instead(teller, "the worker has stopped before it could tell all of that to the application")
             await self._pool.close()
             if health:
                 health.close()
@@ -155,7 +155,8 @@ class Supervisor:
         for attempt in list(self._running.values()):
             assert attempt.process
             if now >= attempt.stop_at:
-                self._interrupt(attempt, {"op": "fail", "reason": f"timeout after {attempt.time_limit:g} s", "cutOff": True})
+                limit = NOTICE_TIMEOUT if attempt.telling else attempt.time_limit
+                self._interrupt(attempt, {"op": "fail", "reason": f"timeout after {limit:g} s", "cutOff": True})
                 attempt.process.catch_up()
                 if not attempt.started:  # It never will, because its `start_by` has passed.
                     attempt.end_at, attempt.evict_at = now, math.inf
@@ -205,12 +206,13 @@ class Supervisor:
     def _start_waiting(self) -> None:
         for attempt in list(self._waiting):
             now, has_slot = monotonic(), len(self._running) < self._concurrency
+            needs_no_slot = attempt.failure and self._pool.shares.get(attempt.handler)  # The thread that it is about may hang in one.
             patience = max(_WAIT_MAX, min(attempt.time_limit * _START_WAIT_SHARE, _START_WAIT_MAX) if has_slot else 0)
             if not attempt.failure and (self._stopping or not attempt.held or now > attempt.came_at + patience):
                 self._waiting.remove(attempt)
                 self._pool.is_behind |= has_slot
                 self._end(attempt, UNSTARTED)
-            elif has_slot and (process := self._pool.take(attempt.handler)):
+            elif (has_slot or needs_no_slot) and (process := self._pool.take(attempt.handler)):
                 self._waiting.remove(attempt)
                 attempt.process, attempt.started = process, not process.shared
                 attempt.stop_at = min(now, attempt.came_at + _WAIT_MAX) + attempt.time_limit

@@ -12,6 +12,7 @@ import re
 import threading
 import traceback
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, nullcontext
 from contextvars import ContextVar, copy_context
 from datetime import datetime
@@ -264,10 +265,11 @@ class Execution(Context):
             if not self.is_failure_logged and not (was_lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
                 (copy_context() if inside is None else inside).run(self.log_failure, handler, job.attempt, ending["reason"], raised)
             if is_last and self._app.last_failure_hooks and not was_lost:
-                if handler.is_async:  # A plain hook may block, or use Django's ORM.
-                    await asyncio.to_thread(self.call_last_failure_hooks, job, raised)
+                call = functools.partial(self.call_last_failure_hooks, job, raised)
+                if handler.is_async:  # A plain hook may block, or use Django's ORM. An async one may need the loop's own threads.
+                    await asyncio.get_running_loop().run_in_executor(ThreadPoolExecutor(1), copy_context().run, call)
                 else:
-                    self.call_last_failure_hooks(job, raised)
+                    call()
             return ending
         finally:
             running_job.reset(outer_job)
