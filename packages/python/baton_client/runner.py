@@ -94,9 +94,11 @@ class Runner:
                     pass
                 if not isinstance(task := next(tasks, None), Assign):
                     return
-                attempt, context = self._attempt(task, self._accept(task)), self._context.copy()
+                began, attempt, context = monotonic(), self._attempt(task, self._accept(task)), self._context.copy()
                 ending = self._asyncio.run(attempt, context=context) if self._is_async(task) else context.run(lambda: block(attempt))
                 restore_signals()
+                ending = ending.copy()
+                ending["busyFor"] = monotonic() - began
                 self._send(Report(task.token, ending))
 
     def _serve_shared(self, loop: asyncio.AbstractEventLoop, slots: int) -> None:

@@ -78,5 +78,6 @@ class Operation(TypedDict, total=False):
     children: bool
     # These are only for the supervisor, which removes them.
     memoryFull: bool
+    busyFor: float
     frames: list[Frame]
     isEarly: bool  # The runner has yet to log this failure and to call the hooks. It then reports the failure again.

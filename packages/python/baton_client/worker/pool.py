@@ -18,7 +18,7 @@ _START_RETRIES = 2  # For a process that is killed, as for want of memory.
 
 
 class RunnerPool:
-    """Has a runner for each `def` handler that has run at the same time as the others, and a shared one for the other handlers."""
+    """Has as many runners as the `def` handlers keep busy, and a shared one for the other handlers."""
 
     def __init__(self, flags: Namespace, make: Callable[[], Process], on_message: Callable[[Process, Message], None],
                  on_exit: Callable[[Process, str], None]) -> None:
@@ -36,6 +36,8 @@ class RunnerPool:
         self._idle: list[Process] = []
         self._idle_deaths = 0  # Of runners that never had a task, since a task last ended.
         self._killed_starts = 0  # Since a start last succeeded.
+        self._busy_for: dict[Process, float] = {}  # The runners that have ended attempts since `_looked_at`, and how long those took.
+        self._looked_at = monotonic()
 
     def capacity(self) -> int:
         """How many tasks to claim. While one kind of runner starts, the other kind goes on, unless tasks would be given back for that."""
@@ -58,8 +60,9 @@ class RunnerPool:
                 self._withdraw(process)
         return process
 
-    def give_back(self, process: Process) -> None:
+    def give_back(self, process: Process, busy_for: float) -> None:
         self._idle_deaths = 0
+        self._busy_for[process] = self._busy_for.get(process, 0) + busy_for
         process.finish()
         memory = self._flags.max_memory_per_child
         if isinstance(process, ChildProcess) and (process.tasks == self._flags.max_tasks_per_child
@@ -96,6 +99,8 @@ class RunnerPool:
         self._wanted_shared = any(kinds) or (replace and self._wanted_shared)
         needed = len(self._single) - len(self._idle) + kinds.count(False)
         self._wanted_single = max(min(needed, self._slots), replace * self._wanted_single)
+        if self._are_mostly_idle():
+            self._wanted_single = min(self._wanted_single, len(self._single) + sum(not each.shared for each in self._starting))
         missing = [True] * (self._wanted_shared and not self._shared and not any(each.shared for each in self._starting))
         missing += [False] * (self._wanted_single - len(self._single) - sum(not each.shared for each in self._starting))
         for shared in [] if self.failure else missing[:_STARTS_AT_ONCE - len(self._starting)]:
@@ -111,6 +116,12 @@ class RunnerPool:
             self._all.add(process)
             self._starting.add(process)
             self._kill_later(process, _START_TIMEOUT, self._starting)
+
+    def _are_mostly_idle(self) -> bool:
+        """Very short tasks wait for the supervisor, and more runners would only slow it down. A runner without an ending counts as busy."""
+        busy_for, self._busy_for = self._busy_for, {}
+        span, self._looked_at = monotonic() - self._looked_at, monotonic()
+        return sum(min(busy_for.get(each, span), span) for each in self._single) < len(self._single) * span / 4
 
     def reap(self) -> None:
         for process in list(self._all):

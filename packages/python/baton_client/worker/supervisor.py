@@ -125,7 +125,7 @@ class Supervisor:
             if not self._stopping and (failure := self._pool.failure):
                 self.stop()
             self._enforce_deadlines()
-            self._start_waiting()
+            self._start_waiting(overtake=True)
             self._session.tick(self._stopping)
             await asyncio.sleep(_TICK)
         creating.cancel()
@@ -203,7 +203,8 @@ class Supervisor:
         else:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
-    def _start_waiting(self) -> None:
+    def _start_waiting(self, overtake: bool = False) -> None:
+        """Only with `overtake` does it look beyond a task that lacks a process. After each ending, that would cost too much."""
         for attempt in list(self._waiting):
             now, has_slot = monotonic(), len(self._running) < self._concurrency
             needs_no_slot = attempt.failure and self._pool.shares.get(attempt.handler)  # The thread that it is about may hang in one.
@@ -219,7 +220,7 @@ class Supervisor:
                 self._running[attempt.token] = attempt
                 start_by = now + max(attempt.time_limit / 10, 0.1)
                 process.run(Assign(attempt.token, attempt.handler, attempt.claim, start_by, attempt.failure))
-            elif not has_slot and not attempt.failure:
+            elif not (has_slot and overtake) and not attempt.failure:
                 return
 
     def _on_message(self, process: Process, message: Message) -> None:
@@ -244,6 +245,7 @@ class Supervisor:
                 process.tell(Saved(number, CLAIM_LOST))
 
     def _on_ending(self, attempt: Attempt, process: Process, ending: Operation) -> None:
+        busy_for = ending.pop("busyFor", math.inf)
         if ending.pop("isEarly", False):
             attempt.verdict, attempt.stop_at = None, monotonic() + NOTICE_TIMEOUT
             attempt.end_at = attempt.evict_at = math.inf
@@ -253,7 +255,7 @@ class Supervisor:
             if isinstance(process, ChildProcess) and not process.shared:  # The claim is held until nothing of the attempt is left.
                 return self._pool.retire(process)
         del self._running[attempt.token]
-        self._pool.give_back(process)
+        self._pool.give_back(process, busy_for)
         self._start_waiting()
         self._finished_at.append(monotonic())
         if ending.pop("memoryFull", False):
