@@ -8,7 +8,12 @@ const LEVEL = Symbol.for("level");
 const MESSAGE = Symbol.for("message");
 const PINO_HOOKS = Symbol.for("pino.hooks");
 
-const wordsOf = (text: string) => stripVTControlCharacters(text).match(/[\p{L}\p{N}]+/gu) ?? [];
+/** Also has each pair of neighbours, since the words of a masked address or path may all stand elsewhere. */
+function wordsOf(text: string): string[] {
+  const words = stripVTControlCharacters(text).match(/[\p{L}\p{N}]+/gu) ?? [];
+  return [...words, ...words.slice(1).map((word, index) => `${words[index]} ${word}`)];
+}
+
 const unescaped = (entry: string) => entry.replace(JSON_ESCAPE, (found) => JSON.parse(`"${found}"`));
 
 /** Replaces each run of words that one of the entries lacks, and drops each frame that all of them lack. An entry may be JSON. */

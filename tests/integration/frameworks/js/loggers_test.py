@@ -69,6 +69,10 @@ def test_a_masked_number_is_not_stored_although_the_time_of_the_entry_begins_wit
     assert fail_to_log_in(site, "pino-pin", "pin")[0] == "Error: pin=***"
 
 
+def test_a_masked_address_is_not_stored_although_the_entry_has_each_of_its_words(site):
+    assert fail_to_log_in(site, "pino-mail", "mail")[0] == "Error: no *** at shop.example/users/jane"
+
+
 @pytest.mark.parametrize("logger", ["pino-quiet", "winston-quiet"])
 def test_a_level_that_drops_errors_leaves_the_reason_and_no_stack(site, logger):
     reason, stored, _ = fail_to_log_in(site, logger)

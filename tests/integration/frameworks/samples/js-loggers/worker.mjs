@@ -27,6 +27,7 @@ const loggers = {
   "pino-serializer": () => pino({ serializers: { err: pino.stdSerializers.wrapErrorSerializer(maskError) } }),
   "pino-redact": () => pino({ redact: ["err.message", "err.stack"] }),
   "pino-pin": () => pino({ hooks: { streamWrite: (line) => line.replace(/pin=\d+/g, "pin=?") } }),
+  "pino-mail": () => pino({ hooks: { streamWrite: (line) => line.replace(/\w+@[\w.]+/g, "?") } }),
   "pino-plain": () => pino(),
   "pino-quiet": () => pino({ level: "fatal" }),
   winston: () => winston.createLogger({ format: maskingFormat, transports: [new winston.transports.Console()] }),
@@ -67,4 +68,5 @@ app.task("edit", () => {
   throw Object.assign(error, { stack: error.stack, message: Array.from({ length: 80 }, (_, i) => `\x1b[31mrow${i}\x1b[0m`).join(" ") });
 });
 app.task("pin", () => Promise.reject(new Error(`pin=${String(Date.now()).slice(0, 4)}`)));
+app.task("mail", () => Promise.reject(new Error("no jane@shop.example at shop.example/users/jane")));
 app.work();
