@@ -339,6 +339,13 @@ def test_a_logger_that_shortens_its_own_records_does_not_shorten_the_reason_of_a
     assert run.info()["reason"] == "ZeroDivisionError: division by zero"
 
 
+def test_a_logger_that_keeps_only_first_lines_does_not_shorten_the_traceback(app, recorder):
+    with mock.patch.object(logging.getLogger("queries"), "filters", [lambda each: not setattr(each, "msg", each.msg.partition("\n")[0])]):
+        run = app.task(name="divide", attempts=1)(lambda: 1 / 0).send()
+        recorder.drain()
+    assert run.info()["logs"][-1] == "ZeroDivisionError: division by zero"
+
+
 @pytest.mark.parametrize("pattern", ["password=.*", "password=[^&]+"])
 def test_a_logger_that_masks_to_the_end_of_its_records_masks_the_reason_of_a_failure(app, recorder, pattern):
     def mask(record):

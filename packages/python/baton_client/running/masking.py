@@ -3,6 +3,7 @@
 import copy
 import json
 import logging
+import re
 from collections import deque
 from contextlib import suppress
 from typing import Any
@@ -50,7 +51,7 @@ def masked(text: str) -> str:
     owners: list[logging.Filterer] = [source for source in sources if source.filters]
     for owner in owners + [handler for source in sources for route in routes_of(source) for handler in route]:
         with suppress(Exception):  # A formatter may need fields that only its own records have.
-            if isinstance(owner, logging.Logger) and _END not in _passed(owner, (". " * len(text))[:len(text)]).getMessage():
+            if isinstance(owner, logging.Logger) and _END not in _passed(owner, re.sub(r"\S", ".", text)).getMessage():
                 continue  # This logger shortens even a harmless text, as it would a long query.
             text = _message_in((record := _passed(owner, text)).getMessage())
             if isinstance(owner, logging.Handler) and _BEGIN in (line := owner.format(record)):
