@@ -48,6 +48,9 @@ class RunnerPool:
             return 0 if lacks_shared else len(self._single)
         return self._slots
 
+    def has_shared(self) -> bool:
+        return self._shared is not None
+
     def _is_shared(self, handler: str) -> bool:
         return self.shares[handler] if handler else any(self.shares.values())
 

@@ -204,7 +204,7 @@ class Supervisor:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
     def _start_waiting(self, overtake: bool = False) -> None:
-        """Only with `overtake` does it look beyond a task that lacks a process. After each ending, that would cost too much."""
+        """It looks beyond a task that lacks a process only with `overtake`, or for the tasks of a shared process. That look is costly."""
         for attempt in list(self._waiting):
             now, has_slot = monotonic(), len(self._running) < self._concurrency
             needs_no_slot = attempt.failure and self._pool.shares.get(attempt.handler)  # The thread that it is about may hang in one.
@@ -220,7 +220,7 @@ class Supervisor:
                 self._running[attempt.token] = attempt
                 start_by = now + max(attempt.time_limit / 10, 0.1)
                 process.run(Assign(attempt.token, attempt.handler, attempt.claim, start_by, attempt.failure))
-            elif not (has_slot and overtake) and not attempt.failure:
+            elif not (has_slot and (overtake or self._pool.has_shared())) and not attempt.failure:
                 return
 
     def _on_message(self, process: Process, message: Message) -> None:
