@@ -186,7 +186,7 @@ def test_a_worker_that_is_killed_during_the_hook_for_the_last_failure_leaves_it_
     program.work()
     program.await_notes("begun", 2)
     (program.folder / "go").touch()
-    assert (fails(run, "")["attempts"], program.notes("last")) == (2, [[2]])
+    assert (fails(run, "ValueError|gave up|code 3|timeout")["attempts"], program.notes("last")) == (2, [[2]])
 
 
 @slow

@@ -63,7 +63,7 @@ def run_worker(flags: Namespace, load: Callable[[str], Serve]) -> None:
     flags.threads |= flags.single_process and flags.concurrency > 1
     serve, own = (load(flags.app), Process()) if flags.single_process else (None, None)
     # The kernel ends all processes of a container with its first one.
-    has_guardian = hasattr(os, "memfd_create") and not (own or flags.threads or os.getpid() == 1)
+    has_guardian = not (own or flags.threads or os.getpid() == 1) and Guardian.is_possible()
     guardian = Guardian(flags.concurrency) if has_guardian else None
     supervisor = Supervisor(flags, lambda: own or ChildProcess(flags.app, guardian))
     loop = asyncio.SelectorEventLoop()  # The default loop of Windows cannot watch sockets.

@@ -1,5 +1,6 @@
 """Finds and kills the processes that an attempt has started. Run as a program, this file is the guardian, so it imports no sibling."""
 
+import ctypes
 import mmap
 import os
 import signal
@@ -61,10 +62,15 @@ class Guardian:
     def __init__(self, attempts_max: int) -> None:
         self._free = list(range(attempts_max))
         self._slots: dict[int, int] = {}
-        with open(os.memfd_create("baton-marks"), "r+b") as memory:
+        # Python's builds for old systems, such as conda's, lack os.memfd_create().
+        with open(ctypes.CDLL(None).memfd_create(b"baton-marks", 0), "r+b") as memory:
             self._marks = memoryview(mmap.mmap(memory.fileno(), memory.truncate(8 * attempts_max))).cast("Q")
             self._process = subprocess.Popen([sys.executable, "-I", "-S", __file__, str(memory.fileno())],
                                              stdin=subprocess.PIPE, pass_fds=[memory.fileno()], start_new_session=True)
+
+    @staticmethod
+    def is_possible() -> bool:
+        return sys.platform == "linux" and hasattr(ctypes.CDLL(None), "memfd_create")
 
     def watch(self, mark: int) -> None:
         slot = self._slots[mark] = self._free.pop()
