@@ -159,6 +159,12 @@ struct VoidCredit {
   Incarnation manager;
 };
 
+// No further worker is to be told that the task has died.
+struct EndDeathNotice {
+  std::string queue;
+  TaskId task;
+};
+
 struct TermStart {
   Term term;
   ClusterId cluster;
@@ -246,7 +252,7 @@ using Command =
                  SessionClosed, SessionOperations, SessionHeartbeat, GiveBack, Report, ProducerDone,
                  ShardOffline, Seal, TermStart, Tick, Remove, Quarantine, Continue, SetQueue, ActOn,
                  Purge, Borrow, RemoveQueue, SetAgent, Lead, PlaceCopy, SetReplicas, RecoverShard,
-                 WriteCatalog, MovePosition, SetManager, RestoreBackup, VoidCredit>;
+                 WriteCatalog, MovePosition, SetManager, RestoreBackup, VoidCredit, EndDeathNotice>;
 
 // The commands that one manager sent in one frame. The whole batch is denied if its incarnation is
 // stale, or if the manager was declared offline and has not registered again. Incarnation 0 is used

@@ -43,6 +43,7 @@ class Dispatcher {
     return of_center(apply_shard_offline, command);
   }
   Outcome operator()(const VoidCredit& command) { return of_center(apply_void_credit, command); }
+  Outcome operator()(const EndDeathNotice& c) { return of_center(apply_end_death_notice, c); }
   Outcome operator()(const TermStart& command) { return of_center(apply_term_start, command); }
   Outcome operator()(const Tick& command) { return of_center(apply_tick, command); }
   Outcome operator()(const Remove& command) { return of_center(apply_remove, command); }

@@ -254,6 +254,10 @@ Status check_fields(const v1::VoidCredit& wire) {
   return check(wire.incarnation() != 0, "void_credit: no incarnation");
 }
 
+Status check_fields(const v1::EndDeathNotice& wire) {
+  return check(wire.task() != 0, "end_death_notice: no task");
+}
+
 Status check_fields(const v1::Seal& wire) {
   BATON_RETURN_IF_ERROR(check(is_shard(wire.shard()), "seal: no shard"));
   BATON_RETURN_IF_ERROR(check(wire.epoch() >= 1, "seal: no epoch"));
@@ -387,6 +391,7 @@ bool is_center_command(const v1::Command& wire) {
   switch (wire.kind_case()) {
     case v1::Command::kShardOffline:
     case v1::Command::kVoidCredit:
+    case v1::Command::kEndDeathNotice:
     case v1::Command::kTermStart:
     case v1::Command::kTick:
     case v1::Command::kRemove:

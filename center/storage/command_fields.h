@@ -9,40 +9,41 @@
 #include "common/base/wire/wire_options.h"
 
 // Calls X for each kind of command with its struct, its field in v1::Command, and that field's case.
-#define BATON_FOR_EACH_COMMAND(X)                  \
-  X(Enroll, enroll, kEnroll)                       \
-  X(Register, register_, kRegister)                \
-  X(Created, created, kCreated)                    \
-  X(AttachSession, attach, kAttach)                \
-  X(SessionDemand, demand, kDemand)                \
-  X(SessionEndWait, end_wait, kEndWait)            \
-  X(SessionOperations, operations, kOperations)    \
-  X(SessionHeartbeat, heartbeat, kHeartbeat)       \
-  X(GiveBack, give_back, kGiveBack)                \
-  X(Report, report, kReport)                       \
-  X(ProducerDone, producer_done, kProducerDone)    \
-  X(ShardOffline, shard_offline, kShardOffline)    \
-  X(Seal, seal, kSeal)                             \
-  X(TermStart, term_start, kTermStart)             \
-  X(Tick, tick, kTick)                             \
-  X(Remove, remove, kRemove)                       \
-  X(Quarantine, quarantine, kQuarantine)           \
-  X(SessionClosed, session_closed, kSessionClosed) \
-  X(Continue, continue_, kContinue)                \
-  X(SetQueue, set_queue, kSetQueue)                \
-  X(ActOn, act_on, kActOn)                         \
-  X(Purge, purge, kPurge)                          \
-  X(Borrow, borrow, kBorrow)                       \
-  X(RemoveQueue, remove_queue, kRemoveQueue)       \
-  X(SetAgent, set_agent, kSetAgent)                \
-  X(Lead, lead, kLead)                             \
-  X(PlaceCopy, place_copy, kPlaceCopy)             \
-  X(SetReplicas, set_replicas, kSetReplicas)       \
-  X(RecoverShard, recover_shard, kRecoverShard)    \
-  X(WriteCatalog, write_catalog, kWriteCatalog)    \
-  X(MovePosition, move_position, kMovePosition)    \
-  X(SetManager, set_manager, kSetManager)          \
-  X(VoidCredit, void_credit, kVoidCredit)          \
+#define BATON_FOR_EACH_COMMAND(X)                      \
+  X(Enroll, enroll, kEnroll)                           \
+  X(Register, register_, kRegister)                    \
+  X(Created, created, kCreated)                        \
+  X(AttachSession, attach, kAttach)                    \
+  X(SessionDemand, demand, kDemand)                    \
+  X(SessionEndWait, end_wait, kEndWait)                \
+  X(SessionOperations, operations, kOperations)        \
+  X(SessionHeartbeat, heartbeat, kHeartbeat)           \
+  X(GiveBack, give_back, kGiveBack)                    \
+  X(Report, report, kReport)                           \
+  X(ProducerDone, producer_done, kProducerDone)        \
+  X(ShardOffline, shard_offline, kShardOffline)        \
+  X(Seal, seal, kSeal)                                 \
+  X(TermStart, term_start, kTermStart)                 \
+  X(Tick, tick, kTick)                                 \
+  X(Remove, remove, kRemove)                           \
+  X(Quarantine, quarantine, kQuarantine)               \
+  X(SessionClosed, session_closed, kSessionClosed)     \
+  X(Continue, continue_, kContinue)                    \
+  X(SetQueue, set_queue, kSetQueue)                    \
+  X(ActOn, act_on, kActOn)                             \
+  X(Purge, purge, kPurge)                              \
+  X(Borrow, borrow, kBorrow)                           \
+  X(RemoveQueue, remove_queue, kRemoveQueue)           \
+  X(SetAgent, set_agent, kSetAgent)                    \
+  X(Lead, lead, kLead)                                 \
+  X(PlaceCopy, place_copy, kPlaceCopy)                 \
+  X(SetReplicas, set_replicas, kSetReplicas)           \
+  X(RecoverShard, recover_shard, kRecoverShard)        \
+  X(WriteCatalog, write_catalog, kWriteCatalog)        \
+  X(MovePosition, move_position, kMovePosition)        \
+  X(SetManager, set_manager, kSetManager)              \
+  X(VoidCredit, void_credit, kVoidCredit)              \
+  X(EndDeathNotice, end_death_notice, kEndDeathNotice) \
   X(RestoreBackup, restore_backup, kRestoreBackup)
 
 namespace baton::center {
@@ -183,6 +184,11 @@ void map_fields(auto& wire, Is<ShardOffline> auto& command) {
 
 void map_fields(auto& wire, Is<VoidCredit> auto& command) {
   BATON_FIELD(incarnation, command.manager);
+}
+
+void map_fields(auto& wire, Is<EndDeathNotice> auto& command) {
+  BATON_FIELD(queue, command.queue);
+  BATON_FIELD(task, command.task);
 }
 
 void map_fields(auto& wire, Is<TermStart> auto& command) {

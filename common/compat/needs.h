@@ -99,6 +99,7 @@ inline constexpr Need kExtendedCron    {"cron with 0/15, ?, L, W or #",         
 inline constexpr Need kForcedRedrive   {"forcing a redrive",                     k8};
 inline constexpr Need kFinishedMax     {"the setting finished_max",              k8, kRetention};
 inline constexpr Need kLargeKeepCount  {"a keep_count above 1000000",            k8, kRetention};
+inline constexpr Need kDeathNotice     {"notices of dead tasks",                 k8};
 
 inline constexpr Need kVoidCredit      {"taking back grants",                    k8};
 // clang-format on
@@ -288,6 +289,7 @@ const Need& need_of_command(const Command& command) {
   if (command.has_set_manager()) return needs::kDrain;
   if (command.has_restore_backup()) return needs::kBackup;
   if (command.has_void_credit()) return needs::kVoidCredit;
+  if (command.has_end_death_notice()) return needs::kDeathNotice;
   if (command.set_replicas().has_finished_max()) return needs::kFinishedMax;
   if (command.set_replicas().has_repair_after_ms()) return needs::kRepair;
   if (command.has_lead() || command.register_().keeps_copies() || command.has_place_copy() ||

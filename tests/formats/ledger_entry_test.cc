@@ -139,9 +139,10 @@ TEST_CASE("an entry of version 8 differs from version 7 only in its first byte")
   check_reads_as(bytes, wire, Rules::k8);
 }
 
-TEST_CASE("the commands that take grants back have the bytes of version 8") {
-  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v8_grants");
-  check_reads_as(golden("ledger_entry_v8_grants", encode_entry(wire, Rules::k8)), wire, Rules::k8);
+TEST_CASE("the commands that take grants back and end notices have the bytes of version 8") {
+  const char* name = GENERATE("ledger_entry_v8_grants", "ledger_entry_v8_notices");
+  const v1::LedgerEntry wire = entry_in_words(name);
+  check_reads_as(golden(name, encode_entry(wire, Rules::k8)), wire, Rules::k8);
   CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
 }
 
@@ -252,6 +253,7 @@ TEST_CASE("the golden entries have every kind of command") {
   wire.MergeFrom(entry_in_words("ledger_entry_v6"));
   wire.MergeFrom(entry_in_words("ledger_entry_v7_moves"));
   wire.MergeFrom(entry_in_words("ledger_entry_v8_grants"));
+  wire.MergeFrom(entry_in_words("ledger_entry_v8_notices"));
   std::set<int> kinds;
   for (const v1::LedgerBatch& batch : wire.batch()) {
     for (const v1::Command& command : batch.command()) kinds.insert(command.kind_case());

@@ -225,7 +225,8 @@ class Manager {
            !command.has_shard_offline() && !command.has_remove() && !command.has_place_copy() &&
            !command.has_set_replicas() && !command.has_recover_shard() &&
            !command.has_write_catalog() && !command.has_set_manager() &&
-           !command.has_restore_backup() && !command.has_void_credit();
+           !command.has_restore_backup() && !command.has_void_credit() &&
+           !command.has_end_death_notice();
   }
 
   CenterWorld& world_;

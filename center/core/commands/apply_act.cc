@@ -213,4 +213,9 @@ ActOutcome apply_act(Work& work, const ActOn& command) {
   return outcome;
 }
 
+SimpleOutcome apply_end_death_notice(Work& work, const EndDeathNotice& command) {
+  work.tables.death_notices.erase({work.tables.queues.find(command.queue), command.task});
+  return {};
+}
+
 }  // namespace baton::center

@@ -14,4 +14,6 @@ Status may_redrive(const Tables& tables, TaskId task, const TaskFacts& facts, bo
 // or killing a dead one, is ok.
 ActOutcome apply_act(Work& work, const ActOn& command);
 
+SimpleOutcome apply_end_death_notice(Work& work, const EndDeathNotice& command);
+
 }  // namespace baton::center

@@ -57,6 +57,28 @@ TaskId Ledger::find_key(std::string_view queue, const Uuid& key_hash) const {
   return tables.keys.find(id, key_hash, tables.counters.led_ms(), key_limits(tables, id)).task;
 }
 
+std::vector<TaskId> Ledger::death_notices(std::string_view queue, std::size_t limit) const {
+  const Tables& tables = *tables_;
+  const QueueId id = tables.queues.find(queue);
+  std::vector<TaskId> tasks;
+  auto notice = tables.death_notices.lower_bound({id, TaskId()});
+  while (!notice.done() && notice->first.first == id && tasks.size() < limit) {
+    const TaskId task = notice->first.second;
+    if (tables.members.is_available(tables.members.shard(task.shard()))) {
+      tasks.push_back(task);
+      ++notice;
+    } else {
+      const TaskId next_shard(ShardId(task.shard().value() + 1), Offset(1));
+      notice = tables.death_notices.lower_bound({id, next_shard});
+    }
+  }
+  return tasks;
+}
+
+bool Ledger::has_death_notice(std::string_view queue, TaskId task) const {
+  return tables_->death_notices.find({tables_->queues.find(queue), task}) != nullptr;
+}
+
 TaskId Ledger::find_replaceable(std::string_view queue, const TaskOptions& latest) const {
   const std::uint32_t key = tables_->order_keys.find(tables_->queues.find(queue), latest.order_key);
   return task_to_replace(*tables_, key, latest.after);

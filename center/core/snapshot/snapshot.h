@@ -65,6 +65,7 @@ enum class SnapshotSection : std::uint16_t {
   kSingleTasks = 46,
   kSparedDead = 48,
   kToReconsider = 49,
+  kDeathNotices = 50,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

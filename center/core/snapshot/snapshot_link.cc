@@ -37,6 +37,7 @@ class SnapshotLinker {
     BATON_RETURN_IF_ERROR(check_search());
     BATON_RETURN_IF_ERROR(check_order_keys());
     BATON_RETURN_IF_ERROR(name_sweeps());
+    BATON_RETURN_IF_ERROR(check_death_notices());
     if (link_queues() != t_.families.spared.size()) return inconsistent_snapshot("wrongly spared");
     return std::move(t_);
   }
@@ -245,6 +246,18 @@ class SnapshotLinker {
       if (!t_.order_keys.in_use(slot))
         return inconsistent_snapshot("the sweep of a key that does not exist");
       t_.jobs.sweep_names.emplace(t_.order_keys[slot].queue, t_.order_keys[slot].name);
+    }
+    return {};
+  }
+
+  [[nodiscard]] Status check_death_notices() const {
+    for (auto notice = t_.death_notices.begin(); !notice.done(); ++notice) {
+      const auto [queue, task] = notice->first;
+      const Shard* shard = task.valid() ? t_.members.find_shard(task.shard()) : nullptr;
+      const bool exists = shard != nullptr && task.offset() < shard->created_hi();
+      const TaskFacts facts = exists ? facts_of(t_, task) : TaskFacts();
+      if (facts.state != TaskState::kDead || facts.queue != queue)
+        return inconsistent_snapshot("a death notice of a task that is not dead");
     }
     return {};
   }

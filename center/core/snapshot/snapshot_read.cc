@@ -138,6 +138,8 @@ class SnapshotLoader {
         return read_into(ar, t_.families.spared);
       case SnapshotSection::kToReconsider:
         return read_into(ar, t_.families.to_reconsider);
+      case SnapshotSection::kDeathNotices:
+        return read_into(ar, t_.death_notices);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }

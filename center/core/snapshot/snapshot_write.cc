@@ -320,6 +320,7 @@ class LedgerSnapshot::Pages {
     add_map(SnapshotSection::kKeptChildren, t_.families.kept);
     add_map(SnapshotSection::kSparedDead, t_.families.spared);
     add_map(SnapshotSection::kToReconsider, t_.families.to_reconsider);
+    add_map(SnapshotSection::kDeathNotices, t_.death_notices);
     add_map(SnapshotSection::kRates, t_.rates.meters);
     add_map(SnapshotSection::kProgress, t_.progress);
     add_map(SnapshotSection::kOrigins, t_.origins);

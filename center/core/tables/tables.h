@@ -180,6 +180,8 @@ struct Tables {
   DeadlineHeap kept_ends;    // by queue: when its oldest finished row expires, in lease time
   DeadlineHeap kept_counts;  // by queue: the number of its finished rows, negated
   DeadlineHeap dead_ends;    // by queue: when its first of `deaths` expires, in led_ms()
+  // Tasks that are dead although no worker has reported their last failure, until a worker has been told.
+  PagedSet<std::pair<QueueId, TaskId>> death_notices;
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +
@@ -193,7 +195,7 @@ struct Tables {
            migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
            save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
            rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes() +
-           deaths.memory_bytes() + families.spared.memory_bytes();
+           deaths.memory_bytes() + families.spared.memory_bytes() + death_notices.memory_bytes();
   }
 };
 

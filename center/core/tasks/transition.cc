@@ -160,6 +160,7 @@ void leave_state(Work& work, const Transition& step, const TaskFacts& facts, Att
     leave_claimed(work, step, facts, attempt);
   } else if (step.from == TaskState::kDead) {
     index_dead(work.tables, step.first, false);
+    work.tables.death_notices.erase({facts.queue, step.first});
     if (is_unfinished(step.to)) announce_redrive(work, step.first, facts);
   }
 }
@@ -197,6 +198,13 @@ bool keeps_key_when_dead(const Work& work, const TaskFacts& facts) {
   return !of_schedule && work.tables.queues[facts.queue].settings.on_dead == OnDead::kHoldKey;
 }
 
+// A worker knows that a task is dead only if its own nack has ended it.
+bool is_unreported_death(const Transition& step) {
+  const bool is_nack = step.from == TaskState::kClaimed &&
+                       (step.cause == Cause::kKilled || step.cause == Cause::kAttemptsSpent);
+  return step.to == TaskState::kDead && !is_nack;
+}
+
 void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
                  const ResultPlace& result) {
   const TaskId task = step.first;
@@ -209,6 +217,8 @@ void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
     release_key(work, task, facts);
   work.tables.families.reconsider(task);
   announce_end(work, task, facts, step.to);
+  if (work.since(Rules::k8) && is_unreported_death(step))
+    work.tables.death_notices.insert({facts.queue, task}, {});
   if (step.to == TaskState::kDead) return end_as_dead(work, task, facts);
   if (step.to == TaskState::kQuarantined) return end_as_quarantined(work, task, facts);
   if (step.to == TaskState::kVoid) return end_as_void(work, task, facts);

@@ -549,6 +549,10 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
     BATON_SAME("position of " + name, real.position_of(name, "").position, told.position);
     BATON_SAME("lost of " + name, real.position_of(name, "").lost, told.lost);
   }
+  for (const auto& [id, task] : expected.tasks) {
+    BATON_SAME("death notice of " + text(id), real.has_death_notice(task.queue, id),
+               task.state == TaskState::kDead && task.is_untold);
+  }
   const QueuePage page = real.list_queues("", "", 1000);
   for (const QueueView& view : page.queues) {
     if (const auto c = prefixed("queue " + view.name, same_queue(view, expected))) return c;

@@ -134,6 +134,7 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
     return simple(give_back(from, *c));
   const bool of_center =
       std::holds_alternative<VoidCredit>(command) ||
+      std::holds_alternative<EndDeathNotice>(command) ||
       std::holds_alternative<ShardOffline>(command) || std::holds_alternative<TermStart>(command) ||
       std::holds_alternative<Tick>(command) || std::holds_alternative<Remove>(command) ||
       std::holds_alternative<Continue>(command) || std::holds_alternative<SetReplicas>(command) ||
@@ -151,6 +152,10 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
     for (const auto& [name, manager] : managers) {
       if (manager.incarnation == c->manager) void_credit(name, false);
     }
+  }
+  if (const auto* c = std::get_if<EndDeathNotice>(&command)) {
+    const auto task = tasks.find(c->task);
+    if (task != tasks.end() && task->second.queue == c->queue) task->second.is_untold = false;
   }
   if (const auto* c = std::get_if<TermStart>(&command)) begin_term(*c);
   if (const auto* c = std::get_if<Tick>(&command)) tick(*c);

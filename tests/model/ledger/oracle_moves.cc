@@ -76,6 +76,7 @@ void Oracle::end(TaskId id, TaskState to, Cause cause, Token token, SessionId se
   move(id, to, cause, token, session);
   told_end(id, from, to);
   if (to == TaskState::kDead && since(Rules::k8)) task.died_at = led;
+  task.is_untold = to == TaskState::kDead && since(Rules::k8);
   if (to == TaskState::kDead) return;
   if (const std::string& key = task.options.fair_key; !key.empty()) {
     auto& keys = queue_of(task).fair_keys;

@@ -214,10 +214,12 @@ void Oracle::nack(OracleTask& task, TaskId id, const Operation& op) {
   if (!op.reason.empty()) task.reason = op.reason;
   ++task.failures;
   const bool own = task.options.max_attempts != 0 && !has(Mistake::kQueueAttempts);
-  if (op.dead) return end(id, TaskState::kDead, Cause::kKilled, token, session);
-  if (is_spent(task, task.failures, own ? task.options.max_attempts : 0,
-               queue.settings.max_attempts))
-    return end(id, TaskState::kDead, Cause::kAttemptsSpent, token, session);
+  if (op.dead || is_spent(task, task.failures, own ? task.options.max_attempts : 0,
+                          queue.settings.max_attempts)) {
+    end(id, TaskState::kDead, op.dead ? Cause::kKilled : Cause::kAttemptsSpent, token, session);
+    tasks[id].is_untold = false;
+    return;
+  }
   if (is_gone(id)) return come_back(id, Cause::kNack, token, session);
   QueueSettings settings = queue.settings;
   if (task.options.backoff_min > Millis(0)) settings.backoff_min = task.options.backoff_min;

@@ -104,6 +104,7 @@ struct OracleTask {
   bool is_latest = false;    // It has the option, and came at level 8 or later.
   TaskId newer;              // the next task with its `latest` key, if that came before it finished
   bool kept_apart = false;   // It does not count towards keep_count.
+  bool is_untold = false;    // It is dead, and no worker knows that.
   std::int64_t died_at = 0;  // in Oracle::led; 0 if it died below level 8
 
   [[nodiscard]] bool may_run_again() const { return unfinished() || state == TaskState::kDead; }

@@ -7,6 +7,7 @@ baton_add_test(NAME ledger_test KIND unit
     catalog_test.cc
     checkpoint_absence_test.cc
     containers_test.cc
+    death_notices_test.cc
     family_test.cc
     grants_test.cc
     keys_test.cc

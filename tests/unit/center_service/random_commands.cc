@@ -253,6 +253,8 @@ Command RandomCommands::without_user(int kind) {
           ClusterId(random_.uuid()), {{shard(), StoreId(random_.uuid()), offset()}}, true};
     case 33:
       return VoidCredit{Incarnation(number(1000))};
+    case 34:
+      return EndDeathNotice{name(), TaskId(shard(), Offset(1 + number(1000)))};
     case 29: {
       WriteCatalog write{{{"a/" + name(), number(1000), name(), number(1000), shard()},
                           {"b/" + name(), number(1000), {}, number(1000), shard()}},
