@@ -61,6 +61,7 @@ add_library(baton_center_service STATIC
   shards/shard_service.cc
   shards/shard_states.cc
   queries/catalog_writes.cc
+  queries/death_notices.cc
   queries/declared_queues.cc
   queries/query_reply.cc
   queries/query_service.cc

@@ -176,7 +176,7 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
        {kBearerClaims, kTaskSearch, kEventFeed,      kRuns,      kAgents,      kFeatureLevels,
         kInsight,      kCenters,    kCopies,         kUsers,     kTopicFrames, kTaskHeaders,
         kSoftTimeouts, kPostponing, kLookups,        kWorkflows, kSchedules,   kMoves,
-        kBackups,      kTombstones, kUnfinishedKeys, kRetention, kUids}) {
+        kBackups,      kTombstones, kUnfinishedKeys, kRetention, kUids,        kDeathNotices}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.

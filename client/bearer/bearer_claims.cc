@@ -12,6 +12,7 @@
 #include "client/consumer/operations.h"
 #include "common/base/hashes/key_hash.h"
 #include "common/base/limits.h"
+#include "common/base/wire/wire_options.h"
 
 namespace baton::client {
 namespace {
@@ -26,6 +27,7 @@ constexpr Duration kBearerSessionKept = std::chrono::seconds(60);
 constexpr int kWaitsKept = 6;
 constexpr Duration kLongestWaitCounted = std::chrono::seconds(60);
 constexpr Duration kCheckPatience = std::chrono::seconds(2);
+constexpr Duration kNoticePatience = std::chrono::seconds(5);
 constexpr Duration kSweepEvery = std::chrono::seconds(5);
 
 Status check_wish(const ClaimWish& wish) {
@@ -50,6 +52,23 @@ MonoTime kept_until(const BearerSession& session) {
   return session.used_at() + std::max(kBearerSessionKept, kWaitsKept * wait);
 }
 
+std::optional<DeathNotice> read_notice(const v1::Answer& answer, std::string_view payload) {
+  if (!answer.has_task()) return std::nullopt;
+  const v1::TaskInfo& info = answer.task();
+  DeathNotice notice;
+  notice.task.task = TaskId(info.task());
+  notice.task.queue = info.queue();
+  notice.task.attempt = info.attempt();
+  notice.task.failures = info.failures();
+  notice.task.expiries = info.expiries();
+  notice.task.created = WallTime{info.created_wall_ms()};
+  notice.task.payload = payload;
+  notice.task.options = from_wire<TaskOptions>(answer.options());
+  notice.task.uid_base = answer.uid_base();
+  notice.reason = info.reason();
+  return notice;
+}
+
 // Returns the session with this key, and those that were split off it.
 auto sessions_of(const auto& sessions, const std::string& key) {
   return std::ranges::subrange(sessions.lower_bound(key), sessions.lower_bound(key + '\1'));
@@ -70,6 +89,7 @@ BearerClaims::BearerClaims(Environment environment)
 
 BearerClaims::~BearerClaims() {
   if (checks_) checks_->shutdown();
+  if (notices_) notices_->shutdown();
 }
 
 BearerClaims::WishId BearerClaims::take(ClaimWish wish, std::function<void(Taken)> done) {
@@ -171,6 +191,24 @@ void BearerClaims::check(const std::vector<ShownClaim>& claims,
                    status.ok() ? done(current) : done(status);
                  });
                });
+}
+
+void BearerClaims::take_notice(const std::vector<std::string>& queues, Millis lease,
+                               TaskId confirmed,
+                               std::function<void(Result<std::optional<DeathNotice>>)> done) {
+  v1::Query query;
+  v1::DeathNoticeTake& take = *query.mutable_death_notice_take();
+  for (const std::string& queue : queues) take.add_queue(queue);
+  take.set_lease_ms(static_cast<std::uint32_t>(lease.count()));
+  take.set_done(confirmed.value());
+  if (!notices_) notices_ = std::make_shared<QueryEngine>(*env_);
+  notices_->ask(std::move(query), kNoticePatience,
+                [this, done = std::move(done)](const Status& status, const v1::Answer& answer,
+                                               std::string_view payload) {
+                  call([done, status, notice = read_notice(answer, payload)]() mutable {
+                    status.ok() ? done(std::move(notice)) : done(status);
+                  });
+                });
 }
 
 void BearerClaims::operate(ShownClaim claim, PendingOperation operation) {

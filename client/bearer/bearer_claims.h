@@ -35,6 +35,12 @@ struct ShownClaim {
   Token token;
 };
 
+// A task that has died without a nack. The delivery has no token, and tells of the last attempt.
+struct DeathNotice {
+  Delivery task;
+  std::string reason;
+};
+
 class BearerClaims {
  public:
   using WishId = ClaimWish::Id;
@@ -76,6 +82,9 @@ class BearerClaims {
   // Tells for each of up to 1,024 claims whether it is current. It writes no ledger entry.
   void check(const std::vector<ShownClaim>& claims,
              std::function<void(const Result<std::vector<bool>>&)> done);
+  // Confirms the notice of `confirmed`, if that is set, and then takes a notice of one of the queues.
+  void take_notice(const std::vector<std::string>& queues, Millis lease, TaskId confirmed,
+                   std::function<void(Result<std::optional<DeathNotice>>)> done);
 
  private:
   struct Caller {
@@ -96,7 +105,9 @@ class BearerClaims {
   const std::unique_ptr<BearerEnvironment> env_;
   const Uuid salt_;
   std::unique_ptr<BearerOperations> operations_;
-  std::shared_ptr<QueryEngine> checks_;                             // null until the first check
+  std::shared_ptr<QueryEngine> checks_;  // null until the first check
+  std::shared_ptr<QueryEngine>
+      notices_;  // separate, because a retry delays all queries of an engine
   std::map<std::string, std::unique_ptr<BearerSession>> sessions_;  // by session_key()
   std::map<WishId, Caller> callers_;
   WishId last_wish_ = 0;

@@ -57,6 +57,8 @@ inline constexpr std::string_view kUnfinishedKeys = "unfinished_keys";
 inline constexpr std::string_view kRetention = "retention";
 // The option `uid` of a task.
 inline constexpr std::string_view kUids = "uids";
+// The query death_notice_take.
+inline constexpr std::string_view kDeathNotices = "death_notices";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

@@ -99,7 +99,7 @@ inline constexpr Need kExtendedCron    {"cron with 0/15, ?, L, W or #",         
 inline constexpr Need kForcedRedrive   {"forcing a redrive",                     k8};
 inline constexpr Need kFinishedMax     {"the setting finished_max",              k8, kRetention};
 inline constexpr Need kLargeKeepCount  {"a keep_count above 1000000",            k8, kRetention};
-inline constexpr Need kDeathNotice     {"notices of dead tasks",                 k8};
+inline constexpr Need kDeathNotice     {"notices of dead tasks",                 k8, kDeathNotices};
 
 inline constexpr Need kVoidCredit      {"taking back grants",                    k8};
 // clang-format on
@@ -115,10 +115,11 @@ inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{
-    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,      kBearerClaims, kInsight,
-    kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,  kExchangeLists,
-    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,    kSchedules,
-    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,    kUids};
+    kFeatureLevels, kTaskSearch,     kAgents,          kEventFeed,    kBearerClaims,
+    kInsight,       kCenters,        kCopies,          kUsers,        kTopicFrames,
+    kTaskHeaders,   kExchangeLists,  kExchangeChanges, kSoftTimeouts, kPostponing,
+    kLookups,       kWorkflows,      kSchedules,       kMoves,        kBackups,
+    kTombstones,    kUnfinishedKeys, kRetention,       kUids,         kDeathNotices};
 
 }  // namespace needs
 
@@ -265,6 +266,7 @@ const Need& need_of_query(const Query& query) {
   if (query.has_schedule_change()) return needs::kScheduleChange;
   if (query.has_key_find()) return needs::kKeyFind;
   if (query.has_claim_check()) return needs::kClaimCheck;
+  if (query.has_death_notice_take()) return needs::kDeathNotice;
   if (query.has_task_checkpoint()) return needs::kCheckpointRead;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())

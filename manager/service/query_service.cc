@@ -183,7 +183,8 @@ Status QueryService::check(const v1::Query& query) {
       return validate_manager_name(query.manager_drain().name());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
-    case v1::Query::kCenterChange:  // The center checks these six.
+    case v1::Query::kCenterChange:  // The center checks these seven.
+    case v1::Query::kDeathNoticeTake:
     case v1::Query::kScheduleList:
     case v1::Query::kScheduleChange:
     case v1::Query::kClaimCheck:
@@ -283,6 +284,8 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
     if (const Status gone = check_payload_exists(answer); !gone.ok()) return fail(*question, gone);
     return fetch_payload(question, std::move(completed));
   }
+  if (question->query.has_death_notice_take() && completed.has_task())
+    return fetch_payload(question, std::move(completed));
   send(*question, std::move(completed));
 }
 
@@ -354,7 +357,14 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
     }
     const std::string_view payload = found.value().payload();
     answer.mutable_task()->set_payload_bytes(static_cast<std::uint32_t>(payload.size()));
-    answer.set_headers(found.value().options().headers);
+    if (question->query.has_death_notice_take()) {
+      to_wire(found.value().options(), answer.mutable_options());
+      answer.mutable_options()
+          ->clear_parent_token();  // It would let a worker end the parent's claim.
+      answer.set_uid_base(context_.uid_base);
+    } else {
+      answer.set_headers(found.value().options().headers);
+    }
     const std::uint32_t bytes_max = question->query.task_payload().bytes_max();
     send(*question, answer, bytes_max == 0 ? payload : payload.substr(0, bytes_max));
   });

@@ -143,6 +143,8 @@ void QueryService::answer_client(const v1::Query& asked, const Caller& caller, M
   if (asked.has_shard_recover()) return recover_shard(asked, reply);
   if (const std::string& name = asked.manager_list().foresee_removal(); !name.empty())
     return foresee_removal(name, deadline, reply);
+  if (asked.has_death_notice_take())
+    return death_notices_.on_query(asked.death_notice_take(), caller, reply);
   if (asked.has_schedule_list() || asked.has_schedule_change())
     return schedules_(asked, caller, reply);
   // A refusal needs no fresh view, and its sender would wait for a second one.

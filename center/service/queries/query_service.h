@@ -14,6 +14,7 @@
 #include "center/service/entry_proposer.h"
 #include "center/service/finalizer.h"
 #include "center/service/queries/catalog_writes.h"
+#include "center/service/queries/death_notices.h"
 #include "center/service/queries/fresh_view.h"
 #include "center/service/queries/list_queries.h"
 #include "center/service/queries/manager_queries.h"
@@ -48,6 +49,7 @@ class QueryService {
         room_(room),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
+        death_notices_(loop, host, proposer),
         catalog_(loop, host, proposer, order, shards, room),
         fresh_(loop, host, std::move(ask)),
         schedules_(std::move(schedules)) {}
@@ -95,6 +97,7 @@ class QueryService {
   ClusterRoom& room_;
   const ListQueries lists_;
   TaskQueries tasks_;
+  DeathNotices death_notices_;
   CatalogWrites catalog_;
   FreshView fresh_;
   AnsweredBatches answered_;

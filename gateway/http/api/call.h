@@ -128,6 +128,7 @@ Status act_on_dead(Call& call, TaskAction action);
 // claims.cc
 Status claim_tasks(Call& call);
 Status claim_from_queues(Call& call);
+Status take_death_notice(Call& call);
 Status operate_on_claim(Call& call, ClaimOperation (*read)(Fields&));
 Status complete_claim(Call& call);
 

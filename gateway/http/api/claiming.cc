@@ -5,10 +5,31 @@
 #include <utility>
 
 #include "gateway/http/api/task_fields.h"
+#include "gateway/http/api/task_headers.h"
 #include "gateway/http/api/task_json.h"
 
 namespace baton::http {
 namespace {
+
+void write_notice(JsonWriter& json, const client::DeathNotice& notice) {
+  const client::Delivery& task = notice.task;
+  json.object()
+      .id("taskId", task.task.value())
+      .text("queue", task.queue)
+      .text("reason", notice.reason)
+      .number("attempt", task.attempt)
+      .number("expiries", task.expiries)
+      .number("failures", task.failures)
+      .time("createdAt", task.created)
+      .text("uid", task.uid())
+      .text_if_any("taskType", task.options.type)
+      .text_if_any("taskName", task.options.name)
+      .text_if_any("requestId", task.options.key)
+      .text_if_any("orderKey", task.options.order_key);
+  write_text_headers(json, task.options.headers).bytes("payload", task.payload);
+  if (task.is_tombstone()) json.flag("tombstone", true);
+  json.end();
+}
 
 void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliveries,
                   const std::optional<std::string>& prefix) {
@@ -45,9 +66,14 @@ client::ClaimWish read_wish(Fields& fields, const Exchange& exchange, std::uint3
   if (wish.consumer.empty()) wish.consumer = "http-" + exchange.remote_host;
   wish.wait = fields.duration("wait", kWaitMax).value_or(Millis(0));
   wish.tasks_max = fields.number("max", tasks_min, kSessionWindowMax).value_or(1);
-  wish.lease = fields.duration("lease", kLeaseMax).value_or(Millis(0));
-  if (wish.lease != Millis(0)) fields.judge("lease", validate_lease(wish.lease));
+  wish.lease = read_lease(fields);
   return wish;
+}
+
+Millis read_lease(Fields& fields) {
+  const Millis lease = fields.duration("lease", kLeaseMax).value_or(Millis(0));
+  if (lease != Millis(0)) fields.judge("lease", validate_lease(lease));
+  return lease;
 }
 
 std::vector<std::string> read_queues(Fields& fields) {
@@ -81,6 +107,16 @@ void reply_with_claims(const Reply& reply, JsonWriter json, Deliveries deliverie
                 write_claims(json, *kept, prefix);
                 return json.response();
               });
+}
+
+void reply_with_notice(const Reply& reply, std::optional<client::DeathNotice> notice) {
+  const std::size_t bytes = notice ? notice->task.payload.size() : 0;
+  reply.aside(bytes, [notice = std::move(notice)] {
+    JsonWriter json;
+    json.list("notices");
+    if (notice) write_notice(json, *notice);
+    return json.response();
+  });
 }
 
 }  // namespace baton::http

@@ -100,6 +100,19 @@ Status claim_from_queues(Call& call) {
   return {};
 }
 
+Status take_death_notice(Call& call) {
+  std::vector<std::string> queues = read_queues(call.fields);
+  const Millis lease = read_lease(call.fields);
+  const TaskId done = call.fields.task("done");
+  if (call.fields.number("max", 0, 1) == 0U) queues.clear();
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  claims_of(call).take_notice(
+      queues, lease, done, [reply = call.reply](Result<std::optional<client::DeathNotice>> notice) {
+        if (reply.passes(notice.status())) reply_with_notice(reply, std::move(notice).value());
+      });
+  return {};
+}
+
 Status operate_on_claim(Call& call, ClaimOperation (*read)(Fields&)) {
   const ClaimOperation operation = read(call.fields);
   BATON_RETURN_IF_ERROR(call.fields.check());

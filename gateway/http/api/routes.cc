@@ -129,6 +129,7 @@ constexpr Route kRoutes[] = {
 
     {"GET", "/dead", list_dead},
     {"GET", "/dead/reasons", list_dead_reasons},
+    {"POST", "/dead/notices", take_death_notice},
     {"POST", "/dead/redrive", with_action<act_on_dead, TaskAction::kRedrive>},
     {"POST", "/dead/discard", with_action<act_on_dead, TaskAction::kDiscard>},
 

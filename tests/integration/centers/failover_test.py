@@ -51,6 +51,21 @@ def test_claims_keys_and_cursors_outlive_a_leader_that_is_killed_paused_or_stopp
 
 
 @pytest.mark.cluster(centers=3, managers=1)
+def test_the_next_leader_hands_out_the_notices_of_dead_tasks_that_were_not_confirmed(cluster):
+    door = cluster.managers[0].http
+
+    def take(**fields: object) -> list[str]:
+        return [notice["taskId"] for notice in post(door, "/dead/notices", {"queues": ["q"], **fields})["notices"]]
+
+    confirmed, taken, waiting = (post(door, "/tasks", {"queue": "q"})["taskId"] for _ in range(3))
+    for task in (confirmed, taken, waiting):
+        post(door, f"/tasks/{task}/kill", {})
+    assert take() + take(done=confirmed) == [confirmed, taken]
+    cluster.group.leader().kill()
+    assert take() + take() + take() == [taken, waiting]
+
+
+@pytest.mark.cluster(centers=3, managers=1)
 def test_a_manager_remembers_the_centers_and_takes_plain_tasks_without_a_majority(cluster):
     manager, first = cluster.managers[0], cluster.center
     tasks = cluster.produce("q", ["before"])

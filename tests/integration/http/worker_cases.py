@@ -258,3 +258,38 @@ def test_users_have_their_own_numbers_and_learn_nothing_of_other_queues(cluster)
     assert operate(ann, check) + operate(bob, check) == ["ok", "claim_superseded"]
     assert_has_fields(bob("POST /operations", {"claim": {"queues": ["ann", "bob"]}})["claimError"], {"code": "denied"})
     assert_has_fields(bob.claim("bob"), {"attempt": 1})
+
+
+@pytest.mark.cluster(managers=2, http=True)
+def test_a_worker_is_told_of_a_task_that_has_died_without_its_failure(a, b):
+    options = {"queue": "told", "taskType": "mail", "taskName": "welcome", "requestId": "r", "headers": {"tenant": "7"},
+               "payload": "x" * 200_000}
+    task = a("POST /tasks", options, 201)["taskId"]
+    claim, = b("POST /queues/told/claims?wait=20")["claims"]
+    operate(b, on(claim, "fail", delay="1h"))
+    wish = {"queues": ["unused", "told"]}
+    assert b("POST /dead/notices", wish) == {"notices": []}
+    a(f"POST /tasks/{task}/kill", {"reason": "unwanted"})
+    assert b("POST /dead/notices", {**wish, "max": 0}) == {"notices": []}
+    notice, = b("POST /dead/notices", wish)["notices"]
+    same = {name: claim[name] for name in ("taskId", "uid", "createdAt")}
+    assert_has_fields(notice, {**options, **same, "reason": "unwanted", "attempt": 1, "failures": 1})
+    assert a("POST /dead/notices", wish) == {"notices": []}
+    assert a("POST /dead/notices", {**wish, "done": task}) == {"notices": []}
+    a(f"POST /tasks/{task}/redrive")
+    a(f"POST /tasks/{task}/kill")
+    assert [notice["taskId"] for notice in a("POST /dead/notices", {**wish, "lease": "1h"})["notices"]] == [task]
+    binary = a("POST /tasks", {"queue": "told", "payloadBase64": "/w=="}, 201)["taskId"]
+    a(f"POST /tasks/{binary}/kill")
+    assert_has_fields(a("POST /dead/notices", wish)["notices"][0], {"taskId": binary, "payloadBase64": "/w==", "attempt": 0})
+    for wrong in ({"queues": []}, {"lease": 1}, {"max": 2}, {"done": "soon"}):
+        a("POST /dead/notices", {**wish, **wrong}, 400)
+
+
+@pytest.mark.cluster(managers=1, http=True)
+def test_the_notice_of_an_event_names_its_entity_and_its_deletion(cluster):
+    api = Api(cluster.managers[0].http)
+    for words in ("queue set q --wait-timeout 100ms", "topic create t --compact", "topic subscribe t -q q", "topic delete t k"):
+        cluster.baton(*words.split())
+    notice, = await_condition(lambda: api("POST /dead/notices", {"queues": ["q"]})["notices"], 30, "the task is dead")
+    assert_has_fields(notice, {"tombstone": True, "orderKey": "k", "attempt": 0})

@@ -11,7 +11,7 @@ import pytest
 
 from tests.harness.cluster import Cluster
 from tests.harness.protocol import backup, broker, error, events, topics
-from tests.harness.rest import claims, metrics, operate, submit
+from tests.harness.rest import claims, metrics, operate, post, submit
 from tests.harness.security import AUTH, OPTIONAL
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.python_client import baton_client as client
@@ -95,6 +95,7 @@ QUERIES = {
     "queue_show": ("look consume operate", SEEN, lambda queue, _: {"queue": queue}),
     "key_find": ("look produce", SEEN, lambda queue, _: {"queue": queue, "key": b"k"}),
     "claim_check": ("consume", SOME, lambda _, task: {"task": [task], "token": [1]}),
+    "death_notice_take": ("consume", SOME, lambda queue, _: {"queue": [queue]}),
     "queue_list": ("look", SOME, lambda *_: {"limit": 9}),
     "consumer_list": ("look", SOME, lambda *_: {"limit": 9}),
     "exchange_list": ("look", SOME, nothing),
@@ -268,6 +269,7 @@ ROUTES = {
     "POST /tasks": ("produce", NAMED, "queue={queue}.filled&payload=x"),
     "POST /queues/{queue}/claims": ("consume", NAMED, ""),
     "POST /claims": ("consume", NAMED, "queues={queue}"),
+    "POST /dead/notices": ("consume", SOME, "queues={queue}"),
     "POST /operations": ("consume", NAMED, "claim=%7B%22queues%22:%22{queue}%22%7D"),
     **{CLAIM + name: ("consume", [("consume", SOME)], "") for name in ("complete", "heartbeat", "fail", "release")},
     CLAIM + "progress": ("consume", [("consume", SOME)], "percent=1"),
@@ -418,6 +420,17 @@ def test_a_finished_task_that_the_ledger_has_forgotten_stays_its_queues(cluster)
         assert [call(cluster, secret, "GET", f"/api/v1/tasks/{tasks[queue]}")[0] for queue in QUEUES] == [200, 404]
         assert cluster.center.terminate() == 0
         cluster.start()
+
+
+def test_a_consumer_takes_and_confirms_the_notices_of_its_own_queues_alone(cluster):
+    secret = cluster.security.add_user("mill", "consume:own.*", "look:other.*")
+    own, other = (next(iter(submit(cluster.door(), queue))) for queue in QUEUES)
+    for task in (own, other):
+        post(cluster.door().http, f"/tasks/{task}/kill", {})
+    with contextlib.closing(client.Connection(cluster.door().address, secret=secret)) as connection:
+        told = [connection.query(death_notice_take={"queue": QUEUES[::-1], "done": int(done)})[0].task.task for done in (other, own)]
+    assert told == [int(own), 0]
+    assert [notice["taskId"] for notice in post(cluster.door().http, "/dead/notices", {"queues": QUEUES})["notices"]] == [other]
 
 
 def test_a_batch_loses_only_its_foreign_items(cluster):
