@@ -101,7 +101,7 @@ class App:
         self.on_worker_stop = self.internals.stop_hooks.add
         """Decorates a function that each process of a worker calls before it exits."""
         self.on_last_failure = self.internals.last_failure_hooks.add
-        """Decorates a function that gets the job and the error of an attempt after which the task is dead."""
+        """Decorates a function that gets the job and the error when a task becomes dead."""
         with suppress(ImportError):
             tracing = Tracing()
             self.around_send(tracing.around_send)

@@ -47,7 +47,7 @@ class WorkerExecution(Execution):
             renew_connections()
 
     def tell(self, failure: Failure, handler: Handler | None) -> None:
-        """Tells the application about an attempt that was stopped, or whose process is gone."""
+        """Tells the application about an attempt that was stopped or whose process is gone, or about a task that the cluster has made dead."""
         if failure.reason == INTERRUPTED and self._is_interruption_old():
             return
         error = TaskFailed(f"task {self.claim.task_type or self.claim.task_name}: {failure.reason}", reason=failure.reason)

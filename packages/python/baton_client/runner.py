@@ -102,7 +102,7 @@ class Runner:
                 self._send(Report(task.token, ending))
 
     def _serve_shared(self, loop: asyncio.AbstractEventLoop, slots: int) -> None:
-        self._threads = ThreadPoolExecutor(2 * slots + 1, "baton")  # For handlers, for telling their failures, and for listening.
+        self._threads = ThreadPoolExecutor(2 * slots + 2, "baton")  # For handlers, for telling their failures and a death, and to listen.
         self._tasks: set[asyncio.Task[None]] = set()  # A loop has only weak references to them.
         try:
             loop.run_until_complete(loop.run_in_executor(self._threads, self._listen))
@@ -121,9 +121,12 @@ class Runner:
         match message:
             case Assign() if self._loop and self._is_async(message):
                 self._loop.call_soon_threadsafe(self._start, self._share(message, self._accept(message)))
-            case Assign():
+            case Assign() if self._loop:
                 attempt = self._share(message, self._accept(message))
                 self._threads.submit(lambda: self._context.copy().run(lambda: block(attempt)))
+            case Assign():  # A notice, while a handler has the main thread and its loop.
+                attempt = self._share(message, self._accept(message, asyncio.run))
+                threading.Thread(target=self._context.copy().run, args=(block, attempt), daemon=True).start()
             case Lost(token=token, stop=False) if lost := self._executions.get(token):
                 lost.lost = True
             case Lost(token=token, stop=True):
@@ -138,8 +141,8 @@ class Runner:
     def _is_async(self, task: Assign) -> bool:
         return not task.failure and self._app.handlers[task.handler].is_async
 
-    def _accept(self, task: Assign) -> WorkerExecution:
-        execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, self._complete)
+    def _accept(self, task: Assign, complete: Callable[[Coroutine[Any, Any, Any]], Any] | None = None) -> WorkerExecution:
+        execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, complete or self._complete)
         execution.lost |= self._last_stop == task.token
         return execution
 

@@ -210,6 +210,15 @@ def test_the_task_of_a_killed_worker_runs_again(cluster, tasks):
         assert (value_of(result), result.worker_ids, result.errors) == (None, ["first", "second"], [])
 
 
+def test_the_hook_learns_of_a_task_that_an_operator_has_killed(cluster, tasks, monkeypatch):
+    monkeypatch.setenv("SHOP_HOOK", "1")
+    result = kept(cluster, "doomed", tasks.echo).enqueue(7)
+    cluster.baton("task", "kill", result.id)
+    with worker(cluster, "mourner", "--backend", "anywhere", "--queue", "doomed") as mourner:
+        await_condition(lambda: "hook [7] TaskFailed" in heard(result), 120, "the hook is called")
+        assert f"task shop.tasks.echo (id {result.id}) is dead" in mourner.said()
+
+
 def test_a_database_connection_is_reused_until_the_server_closes_it(postgres, tasks):
     session = value_of(tasks.session.enqueue())
     assert value_of(tasks.session.enqueue()) == session

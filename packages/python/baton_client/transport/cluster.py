@@ -26,7 +26,7 @@ _SEARCH_EVERY = 60.0
 _CERTIFICATE_REFUSED = re.compile("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)")  # Among the reason codes of OpenSSL.
 _HUNG_UP = (ConnectionResetError, ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError)
 # The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service.
-_MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims"}
+_MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims", "/dead/notices": "notices"}
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 

@@ -40,7 +40,7 @@ class Failure(NamedTuple):
     """How an attempt has failed whose runner could not log that itself."""
     reason: str
     is_last: bool
-    attempt: int
+    attempt: int | None  # None if no attempt has failed, and the cluster has made the task dead.
     stop: Operation | None = None  # The report of a handler that was stopped.
 
 

@@ -16,9 +16,10 @@ from ..running.claim import Claim, Operation
 from ..running.handler import choose_handler
 from ..sending.schedules import create_missing
 from ..transport.cluster import ANSWER_TIMEOUT, Cluster
-from ..values import logger
+from ..values import Object, logger
 from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, NOTICE_TIMEOUT, Attempt, Log
+from .deaths import Deaths
 from .health import serve_health
 from .messages import INTERRUPTED, Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import RunnerPool
@@ -64,6 +65,7 @@ class Supervisor:
         self._waiting: deque[Attempt] = deque()
         self._finished_at: deque[float] = deque(maxlen=flags.prefetch)
         self._interruptions: deque[tuple[str, int]] = deque(maxlen=CLAIMS_MAX)  # Those that were logged.
+        self._deaths = Deaths(self._on_death)
         self._serving = self._stopping = False
         self._drain_until = math.inf
 
@@ -100,7 +102,8 @@ class Supervisor:
             self._pool.reap()
         elif os.getpid() == 1:
             self._pool.reap_orphans()
-        self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping)
+        self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping,
+                             spare=any(each.is_death() for each in self._waiting))
 
     async def _work(self, app: Ready) -> None:
         self._handlers, self._has_failure_hooks = app.handlers, app.has_failure_hooks
@@ -116,7 +119,9 @@ class Supervisor:
         # With a Cluster of its own, its retries do not move the session to another manager.
         creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), app.schedules))
         requests, failure = asyncio.create_task(self._session.run()), ""
-        while not requests.done() or ((self._running or (self._waiting and not self._pool.failure)) and not requests.exception()):
+        deaths = asyncio.create_task(self._deaths.run(cluster, queues))
+        while not requests.done() or (not requests.exception()
+                                      and (self._running or not (self._pool.failure if self._waiting else deaths.done()))):
             if monotonic() > self._drain_until + self._flags.grace + EXIT_TIMEOUT:
                 if self._session.held:
                     logger.warning("the cluster does not answer: %d claims are left to their leases", len(self._session.held))
@@ -129,6 +134,7 @@ class Supervisor:
             self._session.tick(self._stopping)
             await asyncio.sleep(_TICK)
         creating.cancel()
+        deaths.cancel()
         if not requests.cancel():
             await requests
         if failure:
@@ -139,6 +145,7 @@ class Supervisor:
             return
         drain = 0 if self._stopping else self._flags.drain
         self._stopping, self._drain_until = True, min(self._drain_until, monotonic() + drain)
+        self._deaths.stopping.set()
         logger.info("stopping: %d running tasks have %g s to finish", len(self._running), drain)
 
     def _free_slots(self) -> int:
@@ -203,6 +210,15 @@ class Supervisor:
         else:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
+    def _on_death(self, notice: Object) -> bool:
+        """A task of an unknown type is left to another worker of its queue."""
+        dead = Attempt(notice)
+        dead.handler, dead.token, dead.held = choose_handler(dead.claim, self._pool.shares) or "", os.urandom(8).hex(), False
+        if dead.handler:
+            self._waiting.appendleft(dead.notice(Failure(notice.get("reason", ""), True, None)))
+            self._start_waiting()
+        return bool(dead.handler)
+
     def _start_waiting(self, overtake: bool = False) -> None:
         """It looks beyond a task that lacks a process only with `overtake`, or for the tasks of a shared process. That look is costly."""
         for attempt in list(self._waiting):
@@ -213,7 +229,7 @@ class Supervisor:
                 self._waiting.remove(attempt)
                 self._pool.is_behind |= has_slot
                 self._end(attempt, UNSTARTED)
-            elif (has_slot or needs_no_slot) and (process := self._pool.take(attempt.handler)):
+            elif (has_slot or needs_no_slot or attempt.is_death()) and (process := self._pool.take(attempt.handler, attempt.is_death())):
                 self._waiting.remove(attempt)
                 attempt.process, attempt.started = process, not process.shared
                 attempt.stop_at = min(now, attempt.came_at + _WAIT_MAX) + attempt.time_limit
@@ -287,6 +303,8 @@ class Supervisor:
             self._waiting.appendleft(teller.notice(failure))
         else:
             (teller.subject or teller).report_at = 0
+            if teller.is_death():
+                self._deaths.told.set()
             if ending.get("cutOff"):
                 self._log_instead(teller, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")
         teller.ending, teller.telling = teller.ending or ending, None

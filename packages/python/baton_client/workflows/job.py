@@ -276,13 +276,14 @@ class Execution(Context):
             running_context.reset(outer_context)
             handler_sends.reset(outer_sends)
 
-    def log_failure(self, handler: Handler, attempt: int, reason: str, error: BaseException) -> None:
+    def log_failure(self, handler: Handler, attempt: int | None, reason: str, error: BaseException) -> None:
         """Call it in a context of its own. An application may have set up only the loggers of its own modules."""
         running_context.set(None)  # The task's log already has the traceback.
         own = logging.getLogger(handler.module)
         source = own if not receivers_of(logger) and receivers_of(own) and own.isEnabledFor(logging.ERROR) else logger
-        source.error("task %s (id %s) has failed in attempt %d: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
-                     attempt, reason, exc_info=(type(error), error, outside_frames(error)))
+        source.error("task %s (id %s) %s: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
+                     "is dead" if attempt is None else f"has failed in attempt {attempt}", reason,
+                     exc_info=(type(error), error, outside_frames(error)))
 
     def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
         for hook in self._app.last_failure_hooks:
