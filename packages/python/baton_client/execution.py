@@ -8,14 +8,14 @@ from contextlib import AbstractContextManager, suppress
 from types import TracebackType
 from typing import Any
 
-from .errors import BatonError, TaskFailed
+from .errors import BatonError
 from .running.claim import Claim, Frame, Operation
 from .running.connections import renew_async_connections, renew_connections
 from .running.context import Reporter
 from .running.handler import Handler
 from .worker.interrupter import Interrupter, coroutines
 from .worker.messages import INTERRUPTED, Failure
-from .workflows.job import Application, Execution, Job, running_job
+from .workflows.job import Application, Execution
 
 _PAGES_MAX = 5
 
@@ -47,19 +47,15 @@ class WorkerExecution(Execution):
             renew_connections()
 
     def tell(self, failure: Failure, handler: Handler | None) -> None:
-        """Tells the application about an attempt that was stopped or whose process is gone, or about a task that the cluster has made dead."""
+        """Tells the application about an attempt that was stopped, one whose process is gone, or a task that the cluster has made dead."""
         if failure.reason == INTERRUPTED and self._is_interruption_old():
             return
-        error = TaskFailed(f"task {self.claim.task_type or self.claim.task_name}: {failure.reason}", reason=failure.reason)
+        error = self.error_for(failure.reason)
         if failure.stop:
             error.__traceback__ = _traceback_of(failure.stop["frames"])
             if failure.stop["reason"]:
                 error.add_note(failure.stop["reason"].rstrip())
-        self.lost, handler = True, handler or Handler(lambda claim: None, self.claim.queue, False, False)
-        running_job.set(job := Job(self, handler))
-        self.log_failure(handler, failure.attempt, failure.reason, error)
-        if failure.is_last:
-            self.call_last_failure_hooks(job, error)
+        self.tell_error(handler or Handler(lambda claim: None, self.claim.queue, False, False), error, failure.attempt, failure.is_last)
 
     def _is_interruption_old(self) -> bool:
         """A claim only counts the interruptions. If the claim before it has ended in good order, they were logged then."""

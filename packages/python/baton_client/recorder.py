@@ -75,7 +75,12 @@ class Recorder(Backend):
             self._end(claim, await asyncio.create_task(running))
 
     async def _run(self, handler: Handler, claim: Claim) -> Object:
-        return dict(await Execution(claim, self, self._app).run(handler))
+        """A claim without a token is the notice of a dead task, and has no ending."""
+        execution = Execution(claim, self, self._app)
+        if claim.token:
+            return dict(await execution.run(handler))
+        execution.tell_error(handler, execution.error_for(self._tasks[claim.task_id]["reason"]), None, is_last=True)
+        return {}
 
     def _attempts(self) -> Iterator[tuple[Handler, Claim]]:
         for task in self._tasks.values():
@@ -90,6 +95,10 @@ class Recorder(Backend):
                     task.pop("waitsFor", None)
                     limit = task.get("maxAttempts") or task.get("maxTotalAttempts") or _DEFAULT_FAILURES_MAX
                     yield self._app.handlers[task["taskType"]], to_claim(dict(task, attemptLimit=limit))
+            while self._rules and self._rules.deaths:
+                if handler := self._app.handlers.get((task := self._rules.deaths.popleft())["taskType"]):
+                    is_idle = False  # A hook may send tasks. Hooks are called outside of the event loop.
+                    yield handler._replace(is_async=False), to_claim(dict(task, token="", attempt=task.get("attempts", 0)))
             if is_idle:
                 return
         raise invalid(f"the tasks still send new tasks or sleep after {_ROUNDS_MAX} rounds of drain()")
@@ -107,8 +116,8 @@ class Recorder(Backend):
         return task["waitsFor"].get("signal") in task.get("signals", {})
 
     def _end(self, claim: Claim, ending: Object) -> None:
-        task, operation = self._tasks[claim.task_id], ending.pop("op")
-        if self._rules and task["status"] == "CANCELLED":
+        task, operation = self._tasks[claim.task_id], ending.pop("op", None)
+        if not operation or (self._rules and task["status"] == "CANCELLED"):
             return
         if self._rules:
             backoff = min(task.get("backoffMin", 1) * 2 ** task["failures"], task.get("backoffMax", 300)) if operation == "fail" else 0

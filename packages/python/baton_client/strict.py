@@ -3,7 +3,7 @@
 import re
 import threading
 import time
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterator
 from datetime import datetime
 from heapq import heappop, heappush
@@ -49,6 +49,7 @@ class Rules:
     def __init__(self, tasks: dict[str, Object], is_due: Callable[[Object], bool]) -> None:
         self._tasks, self._is_due, self._now = tasks, is_due, 0.0
         self.open_children = defaultdict[str, set[str]](set)
+        self.deaths = deque[Object]()  # The tasks that a dependency or child has made dead, until drain() tells of them.
         self._failed_children = defaultdict[str, set[str]](set)
         self._held_up_by = defaultdict[str, set[str]](set)
         self._last_with_key: dict[tuple[str, str], Object] = {}
@@ -162,6 +163,7 @@ class Rules:
         if policy == "fail" and (failed := [other["taskId"] for other in missing if other["status"] in ENDED]):
             reason = "one of its children failed" if returned else f"it was to run after task {failed[0]}, which failed"
             task.update(status="FAILED", reason=reason)
+            self.deaths.append(task)
         elif returned and not missing:
             task["status"] = "SUCCESS"
         if task["status"] in ENDED:

@@ -101,6 +101,26 @@ def test_the_stand_in_gives_each_task_one_uid_of_its_own_and_knows_its_last_fail
 
 
 @pytest.mark.parametrize("in_loop", [False, True])
+def test_the_strict_stand_in_tells_of_a_task_whose_dependency_or_child_has_failed(app, caplog, in_loop):
+    last = []
+    divide, mourn = app.task(name="divide", attempts=1)(lambda: 1 / 0), app.task(name="mourn")(lambda seen: last.append(seen))
+
+    @app.task
+    async def parent(order):
+        await current_job().spawn_async(divide.call())
+
+    @app.on_last_failure
+    async def bury(job, error):
+        await mourn.send_async([job.arguments, job.attempt, getattr(error, "code", None)])
+
+    with app.testing(strict=True) as recorder:
+        second = parent.options(after=[first := parent.send(1)]).send(2)
+        asyncio.run(recorder.drain_async()) if in_loop else recorder.drain()
+        assert last == [[{}, 1, None], [{"order": 1}, 1, "task_failed"], [{"order": 2}, 0, "task_failed"]]
+        assert caplog.messages[1:] == [f"task parent (id {run.id}) is dead: {run.info()['reason']}" for run in (first, second)]
+
+
+@pytest.mark.parametrize("in_loop", [False, True])
 def test_no_context_variable_reaches_the_next_task_of_a_drain(app, recorder, in_loop):
     user = ContextVar("user", default=None)
 

@@ -19,7 +19,7 @@ from datetime import datetime
 from typing import Any, Protocol, cast, overload
 
 from ..endings import Postpone, decisive, outside_frames
-from ..errors import BatonError, ClaimLost, invalid
+from ..errors import BatonError, ClaimLost, TaskFailed, invalid
 from ..running.claim import Claim, Operation
 from ..running.context import Context, Reporter, running_context
 from ..running.handler import ENQUEUED_HEADER, Handler, failure_of, is_last_failure
@@ -275,6 +275,17 @@ class Execution(Context):
             running_job.reset(outer_job)
             running_context.reset(outer_context)
             handler_sends.reset(outer_sends)
+
+    def error_for(self, reason: str) -> TaskFailed:
+        return TaskFailed(f"task {self.claim.task_type or self.claim.task_name}: {reason}", reason=reason)
+
+    def tell_error(self, handler: Handler, error: TaskFailed, attempt: int | None, is_last: bool) -> None:
+        """Tells of a failure without running the handler. `attempt` is None if the cluster has made the task dead."""
+        self.lost = True
+        running_job.set(job := Job(self, handler))
+        self.log_failure(handler, attempt, error.reason, error)
+        if is_last:
+            self.call_last_failure_hooks(job, error)
 
     def log_failure(self, handler: Handler, attempt: int | None, reason: str, error: BaseException) -> None:
         """Call it in a context of its own. An application may have set up only the loggers of its own modules."""
