@@ -4,10 +4,10 @@ import { inspect } from "node:util";
 import { Definitions } from "./definitions.js";
 import { Job } from "./job.js";
 import type { Attempt, Runner } from "./running/attempt.js";
-import { unlogged } from "./running/console.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
 import { Hooks } from "./running/hooks.js";
-import type { Log } from "./running/log.js";
+import { ERROR_LENGTH_MAX, type Log } from "./running/log.js";
+import { framesOf, isPublic, stacksOf } from "./running/stacks.js";
 import { traceRun } from "./running/tracing.js";
 import { WorkerHooks } from "./running/worker-hooks.js";
 import { type Schema, validate } from "./sending/task.js";
@@ -94,7 +94,7 @@ export class Handlers implements Runner {
       try {
         ending = endingOfError(thrown, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
       } catch (mistake) {
-        ending = { op: "fail", reason: String(mistake) };
+        ending = { op: "fail", reason: String(mistake), withheld: isPublic(mistake) ? undefined : "an error that cannot be read" };
         error = new Error(ending.reason, { cause: thrown });
       }
     }
@@ -116,7 +116,6 @@ export class Handlers implements Runner {
     const { served, event } = this.#find(claim);
     const state = new TaskState(attempt, this.#client);
     const job = new Job(attempt, this.#client, state, event ?? fromStored(claim.payload || undefined, claim.payloadBase64) ?? {});
-    if (!this.log.taskLogs) unlogged.add(job);
     return { served, state, job };
   }
 
@@ -154,22 +153,26 @@ export class Handlers implements Runner {
   }
 
   async #report(attempt: Attempt, ending: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
-    const log = (text: string, thrown: unknown, reason?: string) => {
-      const stored = this.log.error(text, thrown, { reason, ifAsked: !attempt.host.isWorker });
-      if (stored.trace) attempt.log(stored.trace, "stderr");
-      return stored.reason;
-    };
     const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";
-    ending.reason = log(`${describe(attempt.claim)} failed${when}`, error, ending.reason);
+    const isOpen = this.#logError(attempt, `${describe(attempt.claim)} failed${when}`, error, ending.reason);
+    ending.reason = this.log.mask((!isOpen && ending.withheld) || ending.reason).slice(0, ERROR_LENGTH_MAX);
+    delete ending.withheld;
     attempt.host.decide?.(attempt, ending);
     if (this.lastFailureHooks.all.length === 0 || !(ending.dead || (await this.#isLast(attempt)))) return;
     for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));
       } catch (mistake) {
-        log(`a hook of onLastFailure failed for ${describe(attempt.claim)}`, mistake);
+        this.#logError(attempt, `a hook of onLastFailure failed for ${describe(attempt.claim)}`, mistake);
       }
     }
+  }
+
+  /** Also stores the stacks, and returns whether they could keep their messages. */
+  #logError(attempt: Attempt, text: string, error: unknown, reason?: string): boolean {
+    const isOpen = this.log.error(text, error, { reason, ifAsked: !attempt.host.isWorker });
+    if (this.log.taskLogs) attempt.log(stacksOf(error, isOpen ? undefined : framesOf), "stderr");
+    return isOpen;
   }
 
   async #isLast({ claim, counts: { failures, expiries = 0 } }: Attempt): Promise<boolean> {

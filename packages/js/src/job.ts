@@ -1,7 +1,7 @@
 // A job: one attempt at a task, as its handler sees it.
 import { format, TextEncoder } from "node:util";
 import type { Attempt } from "./running/attempt.js";
-import { currentContext } from "./running/context.js";
+import { type Context, currentContext } from "./running/context.js";
 import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
 import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
@@ -55,6 +55,11 @@ export class Job {
     return { sends: this.#attempt.sends, step: this.#state.workflow?.stepName };
   }
 
+  /** @internal */
+  get logging(): Context["logging"] {
+    return this.#attempt.logging;
+  }
+
   /** Identifies the task across clusters and restores, which `id` does not. It is the value to deduplicate by. */
   get uid(): string {
     const { uid } = this.#attempt.claim;
@@ -91,8 +96,9 @@ export class Job {
   /** The text is cut to 200 bytes. */
   progress(percent: number, text = ""): void {
     if (!(percent >= 0 && percent <= 100)) throw invalid(`percent must be from 0 to 100, not ${percent}`);
-    const { read } = new TextEncoder().encodeInto(text, new Uint8Array(PROGRESS_BYTES_MAX));
-    this.#attempt.update({ op: "progress", percent: Math.round(percent), text: text.slice(0, read) || undefined });
+    const masked = text && this.#attempt.logging.mask(text);
+    const { read } = new TextEncoder().encodeInto(masked, new Uint8Array(PROGRESS_BYTES_MAX));
+    this.#attempt.update({ op: "progress", percent: Math.round(percent), text: masked.slice(0, read) || undefined });
   }
 
   /** Saves a checkpoint for later attempts. Returns once it is durable, or throws ClaimLost. */

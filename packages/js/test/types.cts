@@ -67,7 +67,9 @@ app.run<object>("1").result() satisfies Promise<object>;
 app.run<{ text: string | undefined }>("1").result() satisfies Promise<{ text: string | undefined }>;
 job.step("nothing", async () => {}) satisfies Promise<void>;
 job.step("parsed", () => JSON.parse("7")) satisfies Promise<number>;
-new App({ logger: console, taskLogs: false }).onLastFailure((failed, error) => console.log(failed.uid, failed.input, error));
+new App({ logger: console, mask: (text) => text.trim(), taskLogs: false }).onLastFailure((failed, error) =>
+  console.log(failed.uid, failed.input, error),
+);
 
 // @ts-expect-error: only a definition has a schedule.
 tidy.send({}, { cron: "@daily" });

@@ -5,7 +5,7 @@ import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
-import type { Log } from "./log.js";
+import { ERROR_LENGTH_MAX, type Log } from "./log.js";
 import type { WorkerHooks } from "./worker-hooks.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
@@ -37,6 +37,7 @@ export interface Runner {
 export class Attempt {
   readonly claim: Claim;
   readonly host: Host;
+  readonly logging: Log;
   readonly sends: HandlerSends;
   /** How the attempt ends whatever its handler does, once it was stopped at its time limit or at the end of a drain. */
   stopped: Ending | undefined;
@@ -53,11 +54,12 @@ export class Attempt {
   #ended = false;
   #holdsClaim = true;
 
-  constructor(claim: Claim, host: Host) {
+  constructor(claim: Claim, host: Host, logging: Log) {
     this.claim = claim;
     this.sends = new HandlerSends(claim);
     this.counts = claim;
     this.host = host;
+    this.logging = logging;
   }
 
   /** Unlike `lost`, this stays as it is during the grace period after a stop. */
@@ -111,7 +113,7 @@ export class Attempt {
   }
 
   log(line: string, stream?: "stderr"): void {
-    this.update({ op: "log", text: `${line}\n`, stream });
+    this.update({ op: "log", text: `${this.logging.mask(line).slice(0, stream && ERROR_LENGTH_MAX)}\n`, stream });
   }
 
   /** Returns once the checkpoint is durable. */

@@ -8,14 +8,13 @@ type Method = "debug" | "log" | "info" | "warn" | "error";
 
 /** Each copier, and whether the function below it is the runtime's own. */
 const copiers = shared("copiers", () => new WeakMap<object, boolean>());
-/** The jobs of the apps that have `taskLogs: false`. */
-export const unlogged = shared("unlogged", () => new WeakSet<object>());
 
 /** Bun's streams have a `write` of their own from the start. */
 const isWrapped = (stream: object) => Object.hasOwn(stream, "write") && !process.versions.bun;
 /** What a stream holds back while its reader is slow. */
 const bufferOf = (stream: object): { chunk: string | Uint8Array }[] => Reflect.get(stream, "writableBuffer") ?? [];
-export const hasWrappedStream = () => isWrapped(process.stdout) || isWrapped(process.stderr);
+/** Jest wraps the streams only to buffer them. */
+export const hasWrappedStream = () => (isWrapped(process.stdout) || isWrapped(process.stderr)) && !process.env.JEST_WORKER_ID;
 
 /** `#printFunc` and `callConsole` belong to Deno's console. A function that an application has bound looks native, but has another name. */
 export function isOriginal(method: Method): boolean {
@@ -56,14 +55,14 @@ export function copyConsoleToLogs(): void {
     const original = isOriginal(method);
     console[method] = (...values: unknown[]) => {
       const context = currentContext();
-      if (!context || unlogged.has(context)) return print.apply(console, values);
+      if (!context?.logging.taskLogs) return print.apply(console, values);
       if (original && !hasWrappedStream()) {
         context.log(...values);
         return inContext(undefined, () => print.apply(console, values));
       }
       const output = outputOf(() => print.apply(console, values));
       if (output) context.log(output);
-      else if (original) context.log(...values); // The wrapper sends the output elsewhere, as a process manager does.
+      else if (original && context.logging.storesDiverted()) context.log(...values);
     };
     copiers.set(console[method], original);
   }

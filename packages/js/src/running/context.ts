@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks";
 import { shared } from "../values/shared.js";
 
-export type Context = { log(...values: unknown[]): void };
+export type Context = { log(...values: unknown[]): void; readonly logging: { taskLogs: boolean; storesDiverted(): boolean } };
 
 const running = shared("context", () => new AsyncLocalStorage<Context | undefined>());
 

@@ -5,7 +5,7 @@ import type { Warn } from "../values/json.js";
 import { type Ending, hasSteps } from "../values/records.js";
 import { isError, secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
-import { ERROR_LENGTH_MAX, stacksOf } from "./log.js";
+import { isPublic, labelOf, stacksOf } from "./stacks.js";
 
 const DAY = 86400;
 /** A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones. */
@@ -42,7 +42,8 @@ export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (erro
   const dead = isFinal(error);
   const summary = isError(error) ? String(error) : stacksOf(thrown);
   const reason = prefixOf(error) + ((dead && error.message) || summary);
-  return { op: "fail", reason: reason.slice(0, ERROR_LENGTH_MAX), delay, dead };
+  const withheld = isPublic(error) ? undefined : `${prefixOf(error)}${labelOf(error)} (the message is in the application's log)`;
+  return { op: "fail", reason, withheld, delay, dead };
 }
 
 /** During a deployment, a newer worker may soon know the type. */

@@ -1,14 +1,12 @@
-// Writes the package's warnings and errors to the application's logger, in the form that this logger prints.
+// Writes the package's warnings and errors to the application's logger, in the form that this logger prints, and masks what is stored.
 import { inspect, stripVTControlCharacters } from "node:util";
 import { invalid } from "../values/errors.js";
-import { isError, isRecord } from "../values/values.js";
+import { isError } from "../values/values.js";
 import { hasWrappedStream, isOriginal, outputOf } from "./console.js";
 import { inContext } from "./context.js";
-import { entriesOfWinston, maskLike, tapPino } from "./masking.js";
+import { stacksOf } from "./stacks.js";
 
-const CAUSES_MAX = 32;
 const REASON_SHOWN = 500;
-const TELLING_FIELD = /^(name|code|status|statusCode)$/;
 export const ERROR_LENGTH_MAX = 65536;
 
 /** The console, or a logger of pino, winston or NestJS. Any other gets a message, and for an error then the Error. */
@@ -18,8 +16,10 @@ export interface Logger {
 }
 
 export interface LogOptions {
-  /** Gets each failed attempt as an error, and the package's warnings. The default is the console. */
+  /** Gets each failed attempt as an error, and the package's warnings. The default is the console. See also `mask`. */
   logger?: Logger | undefined;
+  /** Gets each reason, stack, log line and progress text, and returns what the cluster stores. */
+  mask?: ((text: string) => string) | undefined;
   /** If false, the cluster stores only the lines of `job.log()`, and neither a handler's output nor the stacks of its errors. */
   taskLogs?: boolean | undefined;
 }
@@ -29,57 +29,73 @@ const oneLine = (text: string) => `baton: ${text.replace(/\p{Cc}+/gu, " ")}`;
 export class Log {
   readonly taskLogs: boolean;
   readonly #given: Logger | undefined;
+  readonly #mask: LogOptions["mask"];
+  readonly #warned = new Set<string>();
 
-  constructor({ logger, taskLogs }: LogOptions) {
+  constructor({ logger, mask, taskLogs }: LogOptions) {
     if (logger && !(typeof logger.error === "function" && typeof logger.warn === "function")) {
       throw invalid("the option logger must have the methods error and warn");
     }
+    if (mask !== undefined && typeof mask !== "function") throw invalid("the option mask must be a function");
+    this.#mask = mask;
     this.#given = logger && "createLogger" in logger && "transports" in logger ? Object(logger).child({}) : logger; // winston's default.
     this.taskLogs = taskLogs ?? true;
   }
 
-  readonly warn = (text: string): void => inContext(undefined, () => this.#write((logger) => logger.warn(oneLine(text))));
+  readonly warn = (text: string): void => this.#write((logger) => logger.warn(oneLine(text)));
 
-  /** False only for the runtime's own console on its own streams. */
-  get #mayMask(): boolean {
-    return (this.#given ?? console) !== console || !isOriginal("error") || hasWrappedStream();
+  /** Returns a text as the cluster may store it. Shorten it only afterwards, because a mask would not know half of a secret. */
+  mask(text: string): string {
+    if (!this.#mask) return text;
+    try {
+      const masked = inContext(undefined, () => this.#mask?.(text)); // A mask that prints must not get its own output.
+      if (typeof masked === "string") return masked;
+    } catch {}
+    this.#warnOnce("the option mask has thrown an error or returned no string, so a text is not stored");
+    return "[baton: the option mask has failed]";
+  }
+
+  /** Whether to store what a handler has printed, although a wrapper of the stream has sent it where we cannot read it. */
+  storesDiverted(): boolean {
+    if (!this.#mask) this.#warnOnce("a wrapper of stdout or stderr may mask what handlers print: to store it, give the option mask");
+    return Boolean(this.#mask);
   }
 
   /**
-   * Returns the reason and the stacks as the cluster may store them, after the application's levels and masking.
-   * With `ifAsked`, an application that has given no logger gets nothing on its console.
+   * Returns whether the cluster may store the error's messages. A logger cannot be asked what it masks, so without a mask that needs
+   * a console which has printed them unchanged. With `ifAsked`, an application that has given no logger gets nothing on its console.
    */
-  error(text: string, thrown: unknown, { reason = "", ifAsked = false } = {}): { reason: string; trace: string } {
-    const trace = stacksOf(thrown);
-    const unmasked = { reason, trace: this.taskLogs ? trace : "" };
-    if (ifAsked && !this.#given) return unmasked;
-    const entries: string[] = [];
-    const write = (logger: Logger) => {
-      const values = argumentsFor(logger, text, reason, thrown, trace);
-      // Many formats mask only the message, so they also get the stack as one.
-      const infos = "transports" in logger ? [{ ...Object(values[0]) }, { message: `${text}: ${reason}\n${trace}` }] : [];
-      Reflect.apply(logger.error, tapPino(logger, entries), values);
-      entries.push(...infos.flatMap((info) => entriesOfWinston(logger, info)));
-    };
-    const output = outputOf(() => this.#write(write));
-    if (output && this.#mayMask) entries.push(output);
-    if (entries.length > 0) return { reason: maskLike(entries, reason), trace: maskLike(entries, unmasked.trace) };
-    return (this.#given ?? console) === console && isOriginal("error") ? unmasked : { reason, trace: "" };
+  error(text: string, thrown: unknown, { reason = "", ifAsked = false } = {}): boolean {
+    if (ifAsked && !this.#given) return true;
+    const trace = stacksOf(thrown).slice(0, ERROR_LENGTH_MAX);
+    const isInTrace = trace.includes(reason.slice(REASON_SHOWN, ERROR_LENGTH_MAX)); // A stack may have an older message.
+    const brief = stripVTControlCharacters(reason.slice(0, isInTrace ? REASON_SHOWN : ERROR_LENGTH_MAX));
+    const message = oneLine(reason ? `${text}: ${brief}` : text);
+    const write = () => this.#write((logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, text, message, thrown, trace)));
+    const isConsole = (this.#given ?? console) === console;
+    if (isConsole && !this.#mask && (!isOriginal("error") || hasWrappedStream())) {
+      const output = outputOf(write);
+      return output.includes(message) && output.includes(stripVTControlCharacters(trace));
+    }
+    write();
+    return isConsole || Boolean(this.#mask);
+  }
+
+  #warnOnce(text: string): void {
+    if (this.#warned.size < this.#warned.add(text).size) this.warn(text);
   }
 
   /** A logger that throws must not end the worker. */
   #write(action: (logger: Logger) => void): void {
     try {
-      action(this.#given ?? console);
+      inContext(undefined, () => action(this.#given ?? console));
     } catch (error) {
       process.emitWarning(`baton: the logger has failed: ${stacksOf(error)}`);
     }
   }
 }
 
-function argumentsFor(logger: Logger, text: string, reason: string, thrown: unknown, trace: string): unknown[] {
-  const brief = trace.includes(reason.slice(REASON_SHOWN)) ? reason.slice(0, REASON_SHOWN) : reason; // A stack may have an older message.
-  const message = oneLine(reason ? `${text}: ${stripVTControlCharacters(brief)}` : text);
+function argumentsFor(logger: Logger, text: string, message: string, thrown: unknown, trace: string): unknown[] {
   const error = isError(thrown) ? thrown : Object.assign(new Error(trace), { stack: trace });
   // The console and pino would print all fields of the error itself. Sentry's integrations for them need an Error.
   const copy = (stack?: string) => Object.assign(new Error(error.message, { cause: error.cause }), { name: error.name, stack });
@@ -90,27 +106,4 @@ function argumentsFor(logger: Logger, text: string, reason: string, thrown: unkn
   // pino and bunyan. Only pino has `bindings`, and in its message the reason would bypass `redact` and the serializer of `err`.
   if ("child" in logger) return [{ err: copy("errors" in error ? trace : error.stack) }, "bindings" in logger ? oneLine(text) : message];
   return [message, "verbose" in logger ? trace : error]; // NestJS has `verbose`, and takes a stack as text.
-}
-
-function outlineOf(thrown: unknown): string {
-  const brief = (value: unknown) => inspect(value, { depth: -1, customInspect: false });
-  if (!isRecord(thrown)) return brief(thrown);
-  const fields = Object.keys(Object(thrown)).map((key) => (TELLING_FIELD.test(key) ? `${key}: ${brief(Object(thrown)[key])}` : key));
-  return `an object with the fields { ${fields.join(", ")} }`;
-}
-
-/** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */
-export function stacksOf(thrown: unknown): string {
-  const found = new Set([thrown]);
-  const stacks: string[] = [];
-  try {
-    for (const error of found) {
-      const { stack, message, cause, errors } = Object(error);
-      stacks.push([stack, message].find((text) => typeof text === "string") ?? outlineOf(error));
-      for (const inner of [cause, errors].flat()) if (inner && found.size < CAUSES_MAX) found.add(inner);
-    }
-  } catch {
-    stacks.push("a value that cannot be read");
-  }
-  return stacks.join("\nCaused by: ").slice(0, ERROR_LENGTH_MAX);
 }

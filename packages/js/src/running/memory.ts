@@ -206,7 +206,7 @@ export class MemoryBroker implements Broker, Testing {
     const grant = { token: entry.token, uid: entry.uid, attempt, attemptLimit: attempts, createdAt: new Date().toISOString() };
     const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint, signals: info.signals };
     Object.assign(info, { status: "RUNNING", attempts: claim.attempt });
-    const ending = await this.#handlers.run(new Attempt(claim, this.#host));
+    const ending = await this.#handlers.run(new Attempt(claim, this.#host, this.#handlers.log));
     if (!hasEnded(info)) info.status = "PENDING";
     if (ending.op === "complete") {
       info.result = ending.result;

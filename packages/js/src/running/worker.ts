@@ -154,7 +154,7 @@ export class Worker {
   #receive(message: FromKeeper): void {
     if (message.kind === "claims") {
       for (const claim of message.claims) {
-        const [key, attempt] = [keyOf(claim), new Attempt(claim, this.#host)];
+        const [key, attempt] = [keyOf(claim), new Attempt(claim, this.#host, this.#handlers.log)];
         this.#attempts.set(key, attempt);
         this.#unstarted++;
         // In a callback of its own, a quick handler reports its ending before the next one can block the event loop.
@@ -163,7 +163,7 @@ export class Worker {
     } else if (message.kind === "warning") {
       this.#handlers.log.warn(message.text);
     } else if (message.kind === "refused") {
-      this.#report(new Attempt(message.claim, this.#host), message.ending, new Error(message.ending.reason));
+      this.#report(new Attempt(message.claim, this.#host, this.#handlers.log), message.ending, new Error(message.ending.reason));
     } else if (message.kind === "interrupt") {
       this.#attempts.get(message.key)?.stop(errorOf(message.problem), message.ending);
     } else if (message.kind === "stopped") {

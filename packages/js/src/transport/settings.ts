@@ -23,7 +23,7 @@ export interface AppOptions {
 export type Settings = ReturnType<typeof settingsOf>;
 
 export function settingsOf(options: AppOptions) {
-  checkOptions(options, ["name", "url", "secret", "secretFile", "tlsDir", "sendTimeout", "spread", "logger", "taskLogs"]);
+  checkOptions(options, ["name", "url", "secret", "secretFile", "tlsDir", "sendTimeout", "spread", "logger", "mask", "taskLogs"]);
   const { BATON_URL, BATON_SECRET_FILE, BATON_TLS_DIR } = process.env;
   const { url = BATON_URL, secret, secretFile = BATON_SECRET_FILE, tlsDir = BATON_TLS_DIR } = options;
   const addresses = String(url ?? "").match(/[^\s,]+/g) ?? ["127.0.0.1:8080"];

@@ -80,7 +80,8 @@ export type Wait = { delay?: number; signal?: string; children?: boolean };
 
 export type Ending =
   | { op: "complete"; result?: string; resultType?: string }
-  | { op: "fail"; reason: string; delay?: number; dead?: boolean; cutOff?: boolean }
+  // `withheld` stands in for a reason that must not be stored. The report of the failure removes it.
+  | { op: "fail"; reason: string; withheld?: string; delay?: number; dead?: boolean; cutOff?: boolean }
   // `memoryFull` is only for the keeper, which removes it.
   | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean } & Wait & Partial<Save>);
 
