@@ -46,14 +46,13 @@ test("an Error in the result of a task or a step becomes its name and message, a
 });
 
 test("the reason for a thrown object names its fields, and shows only its code and status", async () => {
-  const { app, resultOf } = setUp();
+  const { app, resultOf } = setUp({ logger: undefined });
   const task = app.task("odd", () => Promise.reject({ status: 500, token: "secret" }));
   await assert.rejects(resultOf(task), { reason: "an object with the fields { status: 500, token }" });
 });
 
-test("the README's hook masks a reason and keeps the meaning of the error", async () => {
-  const { app, logger, drained } = setUp();
-  new Function("app", /^app\.aroundRun.*\n.*\n.*\n.*sk_[\s\S]*?^\}\);/m.exec(manual)[0])(app);
+test("the README's mask hides a secret in a reason and keeps the meaning of the error", async () => {
+  const { app, drained } = setUp({ mask: new Function(`return ${/\{ mask: (.*) \}\);/.exec(manual)[1]}`)() });
   const outcomeOf = async (error) => {
     const { reason, failures } = await (await drained(app.task(error.name, { attempts: 2 }, () => Promise.reject(error)))).info();
     return [reason, failures];
@@ -61,7 +60,6 @@ test("the README's hook masks a reason and keeps the meaning of the error", asyn
   assert.deepEqual(await outcomeOf(new GiveUp("bad sk_1")), ["bad ***", 1]);
   assert.deepEqual(await outcomeOf(new DOMException("bad sk_1", "DataError")), ["DataError: bad ***", 2]);
   assert.equal((await outcomeOf(new Postpone(1)))[1], 0);
-  assert.doesNotMatch(logger.errors.map(({ message, error }) => message + error.stack).join(), /sk_1/);
 });
 
 test("only an integer beyond 2^53 is warned of", () => {

@@ -101,18 +101,38 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
         console[method] = ((...values) => print(format(...values).replaceAll("hunter2", "***"))).bind(console);
       }`;
     const { stored } = await logsOf("masked", setup);
-    assert.match(stored, /^token \*\*\*\non purpose\n.*declined.*at .*charge.*bad token \*\*\*/s);
+    assert.match(stored, /^token \*\*\*\non purpose\nError\n +at .*charge.*Caused by: Error\n/s);
     assert.doesNotMatch(stored, /hunter2|details/);
   });
 
-  for (const [kind, setup] of Object.entries({
-    diverts: "process.stderr.write = () => true;",
-    buffers: "process.stderr.write = process.stderr.write.bind(process.stderr); process.stderr.cork();",
-  })) {
-    it(`stores the output of a wrapped stream that ${kind} it`, async () => {
-      assert.match((await logsOf(kind, setup)).stored, /token hunter2.*Error: declined\n +at .*charge/s);
+  const diverts =
+    "process.stdout.write = ((write) => (text) => text[0] !== '\\n' || write(text))(process.stdout.write.bind(process.stdout));";
+  for (const [index, [kind, setup, options]] of [
+    ["a stream's wrapper buffers them", "process.stderr.write = process.stderr.write.bind(process.stderr); process.stderr.cork();"],
+    ["a wrapper of the console passes them on", "const { error } = console; console.error = (...values) => error(...values);"],
+    [
+      "a stream's wrapper diverts them, and the app has a mask",
+      `${diverts} process.stderr.write = () => true;`,
+      "{ mask: (text) => text }",
+    ],
+  ].entries()) {
+    it(`stores output and messages if ${kind}`, async () => {
+      assert.match((await logsOf(`passed${index}`, setup, options)).stored, /token hunter2.*Error: declined\n +at .*charge/s);
     });
   }
+
+  it("stores no output that a stream's wrapper diverts, and warns of that once", async () => {
+    const { stored, stderr } = await logsOf("diverted", diverts);
+    assert.match(stored, /^on purpose\n/);
+    assert.equal(stderr.match(/give the option mask/g).length, 1);
+  });
+
+  it("stores no message that a stream's wrapper diverts", async () => {
+    assert.match(
+      (await logsOf("unseen", "process.stderr.write = () => true;")).stored,
+      /on purpose\nError\n +at .*charge.*Caused by: Error\n/s,
+    );
+  });
 
   it("stores only what has passed the masking of a wrapped stream", async () => {
     const setup = `for (const stream of [process.stdout, process.stderr]) {
@@ -121,7 +141,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
         stream.write = (text, ...rest) => write(text.startsWith("\\n[") ? text : text.replaceAll("hunter2", "***"), ...rest);
       }`;
     const { stored } = await logsOf("wrapped", setup);
-    assert.match(stored, /^details\ntoken \*\*\*\non purpose\n.*declined.*at .*charge.*bad token \*\*\*/s);
+    assert.match(stored, /^details\ntoken \*\*\*\non purpose\nError\n +at .*charge.*Caused by: Error\n/s);
     assert.doesNotMatch(stored, /hunter2/);
   });
 
@@ -130,7 +150,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     "a wrapped stream": "const write = process.stderr.write.bind(process.stderr); process.stderr.write = (text) => write(mask(text));",
     nothing: "",
   })) {
-    it(`shows a reason as ${kind} masks it, and replays a step's error unchanged`, async () => {
+    it(`withholds a message only if it is masked, here by ${kind}, and replays a step's error unchanged`, async () => {
       const source = `${PRELUDE} import { format } from "node:util";
         const mask = (text) => text.replaceAll("hunter2", "***");
         ${setup}
@@ -147,7 +167,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
       const id = (await program(source, cluster.url)).stdout.trim();
       const get = async (path) => (await fetch(`${cluster.url}/api/v1/tasks/${id}${path}`)).json();
       const [{ reason }, { steps }] = [await get(""), await get("/checkpoint")];
-      assert.equal(reason, `step 'card': RangeError: bad token ${setup ? "***" : "hunter2"}`);
+      assert.equal(reason, `step 'card': RangeError${setup ? " (the message is in the application's log)" : ": bad token hunter2"}`);
       assert.equal(steps[0].raised.message, "bad token hunter2");
     });
   }
@@ -194,8 +214,13 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
     });
   }
 
-  it("stores no stack that the application's logger has not printed", async () => {
+  it("stores no message of an error that the application's logger got", async () => {
     assert.doesNotMatch((await logsOf("silent", "", "{ logger: { warn() {}, error() {} } }")).stored, /declined|bad token/);
+  });
+
+  it("masks output and stacks with a mask that itself prints", async () => {
+    const { stored } = await logsOf("option", "", '{ mask: (text) => console.info("masking") ?? text.replaceAll("hunter2", "***") }');
+    assert.match(stored, /^details\ntoken \*\*\*\non purpose\nError: declined.*bad token \*\*\*/s);
   });
 
   it("stores only job.log() with taskLogs: false, even beside another app's worker", async () => {

@@ -25,7 +25,8 @@ def test_a_controller_sends_a_task_and_the_worker_runs_it_with_the_providers_and
     assert site.outcome(request_task(web, "/welcome")) == "done"
     assert database.welcomed() == ["Ada"]
     database.run("DROP TABLE customer")
-    assert site.outcome(site.send("welcome", {"name": "Ada"}, "mail")) == "dead"
+    assert site.outcome(task := site.send("welcome", {"name": "Ada"}, "mail")) == "dead"
+    assert 'relation "customer" does not exist' in site.get(f"/tasks/{task}")["reason"]
     assert worker.terminate() == 0
     assert re.search(r"\[Worker\] .*ERROR \[Baton\] .*welcome", worker.said())
     assert re.search(r'relation "customer" does not exist.*at .*mail\.service\.js', worker.said(), re.S)

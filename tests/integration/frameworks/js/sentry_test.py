@@ -24,7 +24,8 @@ def test_each_failed_attempt_is_one_event_with_the_name_and_the_traceback(site, 
     if logger == "pino":
         use_pino(site)
     worker = site.worker()
-    assert site.outcome(site.send(task, maxAttempts=2, backoffMin="10ms")) == "dead"
+    assert site.outcome(sent := site.send(task, maxAttempts=2, backoffMin="10ms")) == "dead"
+    assert ("division by zero" in site.get(f"/tasks/{sent}")["reason"]) == (logger == "console")  # Sentry's wrapper changes no text.
     assert worker.terminate() == 0
     assert [exception_of(event) for event in sentry.events] == [("RangeError", "division by zero", "divide")] * 2
     for event in sentry.events:

@@ -12,15 +12,17 @@ module.exports = ({ App, GiveUp, TaskFailed }, { test, expect, afterEach }, time
     const refuse = app.task("refuse", () => {
       throw new GiveUp("sold out");
     });
-    return { app, echo, refuse };
+    const fail = app.task("fail", { attempts: 1 }, () => Promise.reject(new Error("no stock")));
+    return { app, echo, refuse, fail };
   }
 
-  async function check({ echo, refuse }, runThem) {
+  async function check({ echo, refuse, fail }, runThem) {
     const input = { list: [1, { at: "noon" }] };
-    const runs = [await echo.send(input), await refuse.send()];
+    const runs = [await echo.send(input), await refuse.send(), await fail.send()];
     await runThem();
     expect(await runs[0].result({ timeout: 60 })).toEqual(input);
     await expect(runs[1].result({ timeout: 60 })).rejects.toThrow(TaskFailed);
+    await expect(runs[2].result({ timeout: 60 })).rejects.toThrow("no stock");
   }
 
   for (const kind of ["Real", "Fake"]) {
