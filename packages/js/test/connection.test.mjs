@@ -53,6 +53,7 @@ async function appWith(t, count, answer, options) {
   const url = [];
   for (let index = 0; index < count; index++) {
     const server = createHttpServer(async (request, response) => {
+      if (request.url.endsWith("/dead/notices")) return response.end('{"notices":[]}');
       const value = await answer(await json(request).catch(() => {}), index);
       if (value) response.end(JSON.stringify(value));
     });
