@@ -133,7 +133,7 @@ export class App {
     this.#handlers.workerHooks.stop.add(hook);
   }
 
-  /** The hook is called after a failed attempt that no other attempt will follow. */
+  /** The hook is called after a task's last failed attempt, or with TaskFailed after the cluster has made the task dead. */
   onLastFailure(hook: (job: Job, error: unknown) => unknown): void {
     this.#handlers.lastFailureHooks.add(hook);
   }

@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import { inspect } from "node:util";
 import { Definitions } from "./definitions.js";
 import { Job } from "./job.js";
-import type { Attempt, Runner } from "./running/attempt.js";
+import { Attempt, type Runner } from "./running/attempt.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
 import { Hooks } from "./running/hooks.js";
 import { ERROR_LENGTH_MAX, type Log } from "./running/log.js";
@@ -11,9 +11,9 @@ import { framesOf, isPublic, stacksOf } from "./running/stacks.js";
 import { traceRun } from "./running/tracing.js";
 import { WorkerHooks } from "./running/worker-hooks.js";
 import { type Schema, validate } from "./sending/task.js";
-import { GiveUp, invalid, TimeoutError } from "./values/errors.js";
+import { ClaimLost, GiveUp, invalid, TaskFailed, TimeoutError } from "./values/errors.js";
 import { warnOfLargeIntegers } from "./values/json.js";
-import { type Claim, decodeEvent, describe, type Ending, hasSteps } from "./values/records.js";
+import { type Claim, decodeEvent, describe, type Ending, hasSteps, type Notice } from "./values/records.js";
 import { fromStored, isRecord } from "./values/values.js";
 import type { Client } from "./workflows/children.js";
 import { TaskState } from "./workflows/task-state.js";
@@ -158,7 +158,21 @@ export class Handlers implements Runner {
     ending.reason = this.log.mask((!isOpen && ending.withheld) || ending.reason).slice(0, ERROR_LENGTH_MAX);
     delete ending.withheld;
     attempt.host.decide?.(attempt, ending);
-    if (this.lastFailureHooks.all.length === 0 || !(ending.dead || (await this.#isLast(attempt)))) return;
+    if (this.lastFailureHooks.all.length > 0 && (ending.dead || (await this.#isLast(attempt)))) await this.#callHooks(attempt, job, error);
+  }
+
+  async reportDeath({ reason, ...task }: Notice, isWorker: boolean): Promise<boolean> {
+    const attempt = new Attempt({ ...task, token: "", lease: 0 }, { isWorker, update() {} }, this.log);
+    const { served, job } = this.#prepare(attempt);
+    if (!served) return false;
+    attempt.lose(new ClaimLost(`task ${task.taskId} is dead`));
+    const error = new TaskFailed(task.taskId, reason);
+    this.log.error(`${describe(attempt.claim)} is dead`, error, { reason, ifAsked: !isWorker });
+    await this.#callHooks(attempt, job, error);
+    return true;
+  }
+
+  async #callHooks(attempt: Attempt, job: Job, error: unknown): Promise<void> {
     for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));

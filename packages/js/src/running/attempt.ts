@@ -2,7 +2,7 @@
 import { AsyncResource } from "node:async_hooks";
 import { type BatonError, ClaimLost } from "../values/errors.js";
 import { errorOf, type Problem } from "../values/problems.js";
-import type { Claim, Ending, Save, Update } from "../values/records.js";
+import type { Claim, Ending, Notice, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
 import { ERROR_LENGTH_MAX, type Log } from "./log.js";
@@ -32,6 +32,8 @@ export interface Runner {
   run(attempt: Attempt): Promise<Ending>;
   /** Logs a failure, masks its reason, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */
   report(attempt: Attempt, ending: Ending, error: unknown): Promise<void>;
+  /** Logs the death and calls the hooks, unless the task has no handler here. It returns whether it did, and never throws. */
+  reportDeath(notice: Notice, isWorker: boolean): Promise<boolean>;
 }
 
 export class Attempt {

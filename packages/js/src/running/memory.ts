@@ -37,7 +37,7 @@ export interface Testing {
   close(): void;
 }
 
-type Entry = Stored & { call: Outgoing; uid: string; attempt: number; output: LogPiece[]; checkpoint?: string };
+type Entry = Stored & { call: Outgoing; uid: string; attempt: number; output: LogPiece[]; checkpoint?: string; reported?: boolean };
 
 const nameOf = (queue: string, key?: string) => JSON.stringify([queue, key]);
 
@@ -166,9 +166,20 @@ export class MemoryBroker implements Broker, Testing {
       const before = this.#claims;
       if (!this.#rules) await this.#runRound();
       else for (const entry of this.#rules.round(({ task }) => this.#handlers.serves(task.taskType))) await this.#attempt(entry);
-      if (this.#claims === before) return;
+      if (!(await this.#reportDeaths()) && this.#claims === before) return;
     }
     throw invalid("drain() does not come to an end: a workflow keeps sleeping or gathering");
+  }
+
+  /** Reports the tasks that have died of a dependency or a child, and returns whether there were any. */
+  async #reportDeaths(): Promise<boolean> {
+    const dead = [...this.#entries.values()].filter(({ info, reported }) => info.status === "FAILED" && !reported);
+    for (const entry of dead) entry.reported = true;
+    for (const { task, uid, info } of dead) {
+      const { taskId, failures, attempts: attempt = 0, reason = "" } = info;
+      await this.#handlers.reportDeath({ ...task, taskId, uid, attempt, failures, reason, createdAt: new Date().toISOString() }, false);
+    }
+    return dead.length > 0;
   }
 
   #cancel(entry: Entry): void {
@@ -181,7 +192,8 @@ export class MemoryBroker implements Broker, Testing {
     for (const entry of this.#entries.values()) {
       const { onFailed = "fail" } = entry.task;
       const missing = this.#dependencies(entry.task).filter(({ status }) => status !== "SUCCESS");
-      if (onFailed === "fail" && missing.some(hasEnded)) finish(entry, "FAILED");
+      const failed = onFailed === "fail" && missing.find(hasEnded);
+      if (failed) finish(entry, "FAILED", { reason: `it was to run after task ${failed.taskId}, which failed` });
       const blocked = missing.some((info) => onFailed === "wait" || !hasEnded(info));
       if (blocked || !this.#handlers.serves(entry.task.taskType)) continue;
       while (this.#isDue(entry) && (await this.#attempt(entry)) !== "release");
@@ -230,7 +242,8 @@ export class MemoryBroker implements Broker, Testing {
     if (ending.op === "fail") {
       info.reason = ending.reason;
       entry.attempt++;
-      if (++info.failures >= Math.min(attempts, maxTotalAttempts ?? Infinity) || ending.dead) finish(entry, "FAILED");
+      entry.reported = ++info.failures >= Math.min(attempts, maxTotalAttempts ?? Infinity) || ending.dead;
+      if (entry.reported) finish(entry, "FAILED");
     }
     return ending.op;
   }

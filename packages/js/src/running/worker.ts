@@ -17,6 +17,7 @@ import { copyConsoleToLogs } from "./console.js";
 import { newGate, tryStart } from "./keeper/gate.js";
 import { type FromKeeper, type KeeperData, keyOf, type ToKeeper, type Trust } from "./keeper/messages.js";
 import { keeperSource } from "./keeper-source.js";
+import { Notices } from "./notices.js";
 import { stopAtSignals } from "./signals.js";
 
 const INTERRUPTIONS_MAX = 1000;
@@ -65,6 +66,7 @@ export class Worker {
   readonly #reports = new Set<Promise<void>>();
   /** The interruptions that were logged lately. Each later claim of a task counts them again. */
   readonly #interruptions = new Set<string>();
+  readonly #notices = new Notices();
   #nextNumber = 0n;
   #unstarted = 0;
   #stopping = false;
@@ -96,6 +98,7 @@ export class Worker {
   /** Takes nothing new, lets the handlers finish for the time of `drain`, and gives the remaining tasks back. */
   stop({ drain = this.#drain }: { drain?: Duration } = {}): Promise<void> {
     this.#tell({ kind: "stop", drain: seconds(drain, "drain") });
+    this.#notices.stop(seconds(drain, "drain"));
     this.#stopping = true;
     return this.#handlers.workerHooks.isInside ? Promise.resolve() : this.done; // A hook may call app.close().
   }
@@ -116,7 +119,9 @@ export class Worker {
         });
       });
       void schedules.createMissing(cluster, log.warn);
+      void this.#notices.run(cluster, workerData.claimant.queues, this.#handlers);
       await this.#runKeeper(workerData).catch((error) => (this.#failure = error));
+      await this.#notices.finish();
       const overdue = signalled.then(() => sleep(1000 * workerData.grace, true, { ref: false }));
       if (await Promise.race([workerHooks.leave(log), overdue])) log.warn("a hook of onWorkerStop has not ended in the grace period");
       if (this.#failure) throw this.#failure;

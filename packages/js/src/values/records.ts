@@ -71,7 +71,10 @@ export interface Claim {
   signals?: Record<string, unknown>;
 }
 
-export const describe = ({ taskId, taskType, queue }: Claim) => `task ${taskId} (${taskType ?? queue})`;
+/** Tells of a task that has become dead without a worker's report. Its `attempt` is 0 if it never ran. */
+export type Notice = Omit<Claim, "token" | "lease"> & { reason: string };
+
+export const describe = ({ taskId, taskType, queue }: Claim | Notice) => `task ${taskId} (${taskType ?? queue})`;
 
 export const hasSteps = (claim: Claim) => claim.checkpoint?.startsWith('{"batonSteps":') ?? false;
 
