@@ -9,8 +9,9 @@ type Method = "debug" | "log" | "info" | "warn" | "error";
 /** Each copier, and whether the function below it is the runtime's own. */
 const copiers = shared("copiers", () => new WeakMap<object, boolean>());
 
-/** Bun's streams have a `write` of their own from the start. */
-const isWrapped = (stream: object) => Object.hasOwn(stream, "write") && !process.versions.bun;
+/** Bun's streams have a `write` of their own from the start. So do those in pm2's cluster mode, which send the text on unchanged. */
+const isWrapped = (stream: NodeJS.WriteStream) =>
+  Object.hasOwn(stream, "write") && !process.versions.bun && !/type *: *['"]log:(out|err)['"]/.test(String(stream.write));
 /** What a stream holds back while its reader is slow. */
 const bufferOf = (stream: object): { chunk: string | Uint8Array }[] => Reflect.get(stream, "writableBuffer") ?? [];
 /** Jest wraps the streams only to buffer them. */
