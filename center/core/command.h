@@ -161,7 +161,6 @@ struct VoidCredit {
 
 // No further worker is to be told that the task has died.
 struct EndDeathNotice {
-  std::string queue;
   TaskId task;
 };
 

@@ -71,10 +71,12 @@ class Ledger {
   [[nodiscard]] Result<TaskView> find(TaskId task) const;
   // Returns the last task that was given the idempotency key, or none.
   [[nodiscard]] TaskId find_key(std::string_view queue, const Uuid& key_hash) const;
-  // Returns the queue's first dead tasks that no worker has been told of. It skips those whose shard
-  // is unavailable, because a notice includes the payload.
-  [[nodiscard]] std::vector<TaskId> death_notices(std::string_view queue, std::size_t limit) const;
-  [[nodiscard]] bool has_death_notice(std::string_view queue, TaskId task) const;
+  // Returns the queue's first dead tasks that no worker has been told of. If there are `types`, it skips
+  // nearly all tasks of other types. It also skips unavailable shards, because a notice has the payload.
+  [[nodiscard]] std::vector<TaskId> death_notices(std::string_view queue,
+                                                  const std::vector<std::string>& types,
+                                                  std::size_t limit) const;
+  [[nodiscard]] bool has_death_notice(TaskId task) const;
   [[nodiscard]] LogView locate_log(const LogRequest& request) const;
   [[nodiscard]] TaskPage list_tasks(std::string_view queue, TaskState state,
                                     const TaskFilter& filter, std::string_view cursor,

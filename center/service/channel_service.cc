@@ -64,7 +64,7 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       scheduler_(loop, logger, host.ledger(), proposer_, access_, timekeeper_.calendar()),
       schedules_(logger, host.ledger(), scheduler_, order_, room_, access_, timekeeper_.calendar()),
       queries_(
-          loop, host, proposer_, order_, finalizer_, centers, shards_, access_,
+          loop, logger, host, proposer_, order_, finalizer_, centers, shards_, access_,
           timekeeper_.calendar(), room_, ListQueries(loop, host, liveness_, connections_, centers),
           [this](Incarnation manager, std::uint64_t number) {
             return pushes_.ask_for_beat(host_.ledger().index(), manager, number);

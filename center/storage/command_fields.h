@@ -186,10 +186,7 @@ void map_fields(auto& wire, Is<VoidCredit> auto& command) {
   BATON_FIELD(incarnation, command.manager);
 }
 
-void map_fields(auto& wire, Is<EndDeathNotice> auto& command) {
-  BATON_FIELD(queue, command.queue);
-  BATON_FIELD(task, command.task);
-}
+void map_fields(auto& wire, Is<EndDeathNotice> auto& command) { BATON_FIELD(task, command.task); }
 
 void map_fields(auto& wire, Is<TermStart> auto& command) {
   BATON_FIELD(term, command.term);

@@ -62,7 +62,10 @@ std::optional<DeathNotice> read_notice(const v1::Answer& answer, std::string_vie
   notice.task.failures = info.failures();
   notice.task.expiries = info.expiries();
   notice.task.created = WallTime{info.created_wall_ms()};
-  notice.task.payload = payload;
+  const std::size_t length =
+      payload.size() - std::min<std::size_t>(payload.size(), answer.checkpoint_length());
+  notice.task.payload = payload.substr(0, length);
+  notice.task.checkpoint = payload.substr(length);
   notice.task.options = from_wire<TaskOptions>(answer.options());
   notice.task.uid_base = answer.uid_base();
   notice.reason = info.reason();
@@ -193,14 +196,15 @@ void BearerClaims::check(const std::vector<ShownClaim>& claims,
                });
 }
 
-void BearerClaims::take_notice(const std::vector<std::string>& queues, Millis lease,
-                               TaskId confirmed,
+void BearerClaims::take_notice(const NoticeWish& wish,
                                std::function<void(Result<std::optional<DeathNotice>>)> done) {
   v1::Query query;
   v1::DeathNoticeTake& take = *query.mutable_death_notice_take();
-  for (const std::string& queue : queues) take.add_queue(queue);
-  take.set_lease_ms(static_cast<std::uint32_t>(lease.count()));
-  take.set_done(confirmed.value());
+  for (const std::string& queue : wish.queues) take.add_queue(queue);
+  for (const std::string& type : wish.types) take.add_type(type);
+  take.set_lease_ms(static_cast<std::uint32_t>(wish.lease.count()));
+  take.set_done(wish.done.value());
+  take.set_keep(wish.keep.value());
   if (!notices_) notices_ = std::make_shared<QueryEngine>(*env_);
   notices_->ask(std::move(query), kNoticePatience,
                 [this, done = std::move(done)](const Status& status, const v1::Answer& answer,

@@ -41,6 +41,15 @@ struct DeathNotice {
   std::string reason;
 };
 
+// The fields are those of DeathNoticeTake in proto/broker.proto.
+struct NoticeWish {
+  std::vector<std::string> queues;
+  Millis lease{0};
+  TaskId done;
+  TaskId keep;
+  std::vector<std::string> types;
+};
+
 class BearerClaims {
  public:
   using WishId = ClaimWish::Id;
@@ -82,8 +91,8 @@ class BearerClaims {
   // Tells for each of up to 1,024 claims whether it is current. It writes no ledger entry.
   void check(const std::vector<ShownClaim>& claims,
              std::function<void(const Result<std::vector<bool>>&)> done);
-  // Confirms the notice of `confirmed`, if that is set, and then takes a notice of one of the queues.
-  void take_notice(const std::vector<std::string>& queues, Millis lease, TaskId confirmed,
+  // Returns no notice if the queues have none. It does not wait for one.
+  void take_notice(const NoticeWish& wish,
                    std::function<void(Result<std::optional<DeathNotice>>)> done);
 
  private:

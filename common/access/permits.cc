@@ -75,8 +75,8 @@ Permit permit_for(const v1::Query& r) {
     case Q::kPastShow:       return looking("see the past", r.past_show().queue(), kAllQueues);
     case Q::kQueueShow:      return reading("see a queue", kLook | kConsume | kOperate, r.queue_show().queue());
     case Q::kKeyFind:        return reading("find a task by its key", kLook | kProduce, r.key_find().queue());
+    case Q::kDeathNoticeTake:
     case Q::kClaimCheck:     return {"consume",              kConsume, kSomeQueue};
-    case Q::kDeathNoticeTake: return {"consume",             kConsume, kSomeQueue};
     case Q::kQueueList:      return {"list queues",          kLook,    kSomeQueue};
     case Q::kConsumerList:   return {"list consumers",       kLook,    kSomeQueue};
     case Q::kExchangeList:   return {"list exchanges",       kLook,    kSomeQueue};

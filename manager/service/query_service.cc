@@ -38,6 +38,10 @@ TaskId task_of(const v1::Query& query) {
   return TaskId();
 }
 
+ResultRecordId record_at(const v1::ResultPlace& place) {
+  return {TaskId(place.task()), Token(place.token()), from_wire(place.kind()), Lsn(place.lsn())};
+}
+
 // The cursor of a task list is a task number. The ledger would treat anything else as the end of
 // the list.
 Status check_task_cursor(const std::string& cursor) {
@@ -285,7 +289,7 @@ void QueryService::on_answer(const QuestionPtr& question, const Status& status,
     return fetch_payload(question, std::move(completed));
   }
   if (question->query.has_death_notice_take() && completed.has_task())
-    return fetch_payload(question, std::move(completed));
+    return fetch_notice(question, std::move(completed), answer.checkpoint());
   send(*question, std::move(completed));
 }
 
@@ -325,8 +329,7 @@ void QueryService::complete(v1::TaskInfo& task) const {
 void QueryService::fetch_result(const QuestionPtr& question, const v1::ChannelAnswer& located) {
   const v1::ResultPlace& place = located.result();
   const ShardId shard(place.shard());
-  const ResultRecordId id{TaskId(place.task()), Token(place.token()), from_wire(place.kind()),
-                          Lsn(place.lsn())};
+  const ResultRecordId id = record_at(place);
   if (!id.lsn) {
     return fail(*question,
                 Status(ErrorCode::kNotFound, "task " + to_string(id.task) + " has no result"));
@@ -357,16 +360,33 @@ void QueryService::fetch_payload(const QuestionPtr& question, v1::Answer answer)
     }
     const std::string_view payload = found.value().payload();
     answer.mutable_task()->set_payload_bytes(static_cast<std::uint32_t>(payload.size()));
-    if (question->query.has_death_notice_take()) {
-      to_wire(found.value().options(), answer.mutable_options());
-      answer.mutable_options()
-          ->clear_parent_token();  // It would let a worker end the parent's claim.
-      answer.set_uid_base(context_.uid_base);
-    } else {
-      answer.set_headers(found.value().options().headers);
-    }
+    answer.set_headers(found.value().options().headers);
     const std::uint32_t bytes_max = question->query.task_payload().bytes_max();
     send(*question, answer, bytes_max == 0 ? payload : payload.substr(0, bytes_max));
+  });
+  limit_fetch(question);
+}
+
+// A checkpoint that cannot be read is left out, so that the worker still learns of the death.
+void QueryService::fetch_notice(const QuestionPtr& question, v1::Answer answer,
+                                const v1::ResultPlace& checkpoint) {
+  const TaskId task(answer.task().task());
+  records_.fetch_task(task, [this, question, answer = std::move(answer),
+                             checkpoint](const Result<StoredTask>& found) mutable {
+    if (!found.ok()) return fail(*question, found.status());
+    to_wire(found.value().options(), answer.mutable_options());
+    answer.mutable_options()
+        ->clear_parent_token();  // It would let a worker end the parent's claim.
+    answer.set_uid_base(context_.uid_base);
+    if (checkpoint.lsn() == 0) return send(*question, answer, found.value().payload());
+    records_.fetch_result(
+        ShardId(checkpoint.shard()), record_at(checkpoint),
+        [this, question, answer, payload = std::string(found.value().payload())](
+            const Result<ResultContent>& saved) mutable {
+          if (!saved.ok()) return send(*question, answer, payload);
+          answer.set_checkpoint_length(static_cast<std::uint32_t>(saved.value().bytes.size()));
+          send(*question, answer, payload + saved.value().bytes);
+        });
   });
   limit_fetch(question);
 }

@@ -61,6 +61,8 @@ class QueryService {
   void send_result(Question& question, const v1::ChannelAnswer& located,
                    const Result<ResultContent>& found);
   void fetch_payload(const QuestionPtr& question, v1::Answer answer);
+  void fetch_notice(const QuestionPtr& question, v1::Answer answer,
+                    const v1::ResultPlace& checkpoint);
   void limit_fetch(const QuestionPtr& question);
   void fail(Question& question, const Status& status);
   // Does nothing if the question has already been answered.

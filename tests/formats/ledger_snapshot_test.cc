@@ -221,7 +221,7 @@ TEST_CASE("finished_max, the reach of results and spared tasks have the bytes of
 
   Ledger ledger = golden_ledger("ledger_snapshot_v9_retention.hex", world.ledger());
   CHECK(ledger.finished_max() == 1);
-  CHECK(ledger.has_death_notice("q", holder));
+  CHECK(ledger.has_death_notice(holder));
   CHECK(ledger.find_queue("q").value().queue.results_reach == Millis(2000));
   const Effects effects =
       ledger.apply({ledger.index().next(), {{{}, {Continue{}}}}, Rules::k8, {}});

@@ -9,6 +9,7 @@
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/decisions/workflows.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/series.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/task_view.h"
@@ -214,7 +215,8 @@ ActOutcome apply_act(Work& work, const ActOn& command) {
 }
 
 SimpleOutcome apply_end_death_notice(Work& work, const EndDeathNotice& command) {
-  work.tables.death_notices.erase({work.tables.queues.find(command.queue), command.task});
+  if (const auto notice = death_notice_key(work.tables, command.task))
+    work.tables.death_notices.erase(*notice);
   return {};
 }
 

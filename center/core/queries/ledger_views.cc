@@ -1,14 +1,17 @@
 // Queries about single tasks, sessions, managers and totals. Lists are in ledger_lists.cc.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "center/core/decisions/task_creation.h"
 #include "center/core/ledger.h"
 #include "center/core/tables/tables.h"
+#include "center/core/tasks/dead_rows.h"
 #include "center/core/tasks/task_facts.h"
 #include "center/core/tasks/task_keys.h"
 #include "center/core/tasks/task_logs.h"
 #include "center/core/tasks/task_view.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton::center {
 namespace {
@@ -57,26 +60,34 @@ TaskId Ledger::find_key(std::string_view queue, const Uuid& key_hash) const {
   return tables.keys.find(id, key_hash, tables.counters.led_ms(), key_limits(tables, id)).task;
 }
 
-std::vector<TaskId> Ledger::death_notices(std::string_view queue, std::size_t limit) const {
+std::vector<TaskId> Ledger::death_notices(std::string_view queue,
+                                          const std::vector<std::string>& types,
+                                          std::size_t limit) const {
   const Tables& tables = *tables_;
   const QueueId id = tables.queues.find(queue);
+  std::set<std::uint32_t> wanted;  // filled only if the queue has notices
   std::vector<TaskId> tasks;
-  auto notice = tables.death_notices.lower_bound({id, TaskId()});
-  while (!notice.done() && notice->first.first == id && tasks.size() < limit) {
-    const TaskId task = notice->first.second;
-    if (tables.members.is_available(tables.members.shard(task.shard()))) {
+  auto notice = tables.death_notices.lower_bound({{id, 0}, TaskId()});
+  while (!notice.done() && notice->first.first.first == id && tasks.size() < limit) {
+    if (wanted.empty())
+      for (const std::string& type : types) wanted.insert(crc32c(type));
+    const auto [group, task] = notice->first;
+    if (!wanted.empty() && !wanted.contains(group.second)) {
+      notice = tables.death_notices.lower_bound({group, TaskId(UINT64_MAX)});
+    } else if (!tables.members.is_available(tables.members.shard(task.shard()))) {
+      const TaskId next_shard(ShardId(task.shard().value() + 1), Offset(1));
+      notice = tables.death_notices.lower_bound({group, next_shard});
+    } else {
       tasks.push_back(task);
       ++notice;
-    } else {
-      const TaskId next_shard(ShardId(task.shard().value() + 1), Offset(1));
-      notice = tables.death_notices.lower_bound({id, next_shard});
     }
   }
   return tasks;
 }
 
-bool Ledger::has_death_notice(std::string_view queue, TaskId task) const {
-  return tables_->death_notices.find({tables_->queues.find(queue), task}) != nullptr;
+bool Ledger::has_death_notice(TaskId task) const {
+  const auto notice = death_notice_key(*tables_, task);
+  return notice && tables_->death_notices.find(*notice) != nullptr;
 }
 
 TaskId Ledger::find_replaceable(std::string_view queue, const TaskOptions& latest) const {

@@ -252,11 +252,7 @@ class SnapshotLinker {
 
   [[nodiscard]] Status check_death_notices() const {
     for (auto notice = t_.death_notices.begin(); !notice.done(); ++notice) {
-      const auto [queue, task] = notice->first;
-      const Shard* shard = task.valid() ? t_.members.find_shard(task.shard()) : nullptr;
-      const bool exists = shard != nullptr && task.offset() < shard->created_hi();
-      const TaskFacts facts = exists ? facts_of(t_, task) : TaskFacts();
-      if (facts.state != TaskState::kDead || facts.queue != queue)
+      if (death_notice_key(t_, notice->first.second) != notice->first)
         return inconsistent_snapshot("a death notice of a task that is not dead");
     }
     return {};

@@ -127,6 +127,9 @@ struct Origin {
   TaskId newer{};  // The next task with its `latest` key, if that came before this one finished.
 };
 
+// The queue, the CRC32C of the task's type, and the task. A worker skips all tasks of a foreign type at once.
+using DeathNoticeKey = std::pair<std::pair<QueueId, std::uint32_t>, TaskId>;
+
 struct Tables {
   Counters counters;
   MemberTable members;
@@ -181,7 +184,7 @@ struct Tables {
   DeadlineHeap kept_counts;  // by queue: the number of its finished rows, negated
   DeadlineHeap dead_ends;    // by queue: when its first of `deaths` expires, in led_ms()
   // Tasks that are dead although no worker has reported their last failure, until a worker has been told.
-  PagedSet<std::pair<QueueId, TaskId>> death_notices;
+  PagedSet<DeathNoticeKey> death_notices;
 
   [[nodiscard]] std::size_t memory_bytes() const {
     return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +

@@ -1,6 +1,7 @@
 #include "center/core/tasks/dead_rows.h"
 
 #include "center/core/tasks/task_facts.h"
+#include "common/base/hashes/crc32c.h"
 
 namespace baton::center {
 namespace {
@@ -53,6 +54,14 @@ TaskId next_expired(Work& work) {
     families.spared.insert({under, task}, {});
   }
   return {};
+}
+
+std::optional<DeathNoticeKey> death_notice_key(const Tables& tables, TaskId task) {
+  const Shard* shard = task.valid() ? tables.members.find_shard(task.shard()) : nullptr;
+  if (shard == nullptr || task.offset() >= shard->created_hi()) return std::nullopt;
+  const TaskFacts facts = facts_of(tables, task);
+  if (facts.state != TaskState::kDead) return std::nullopt;
+  return DeathNoticeKey{{facts.queue, crc32c(shared_options_of(tables, task).type)}, task};
 }
 
 }  // namespace baton::center

@@ -160,7 +160,8 @@ void leave_state(Work& work, const Transition& step, const TaskFacts& facts, Att
     leave_claimed(work, step, facts, attempt);
   } else if (step.from == TaskState::kDead) {
     index_dead(work.tables, step.first, false);
-    work.tables.death_notices.erase({facts.queue, step.first});
+    if (const auto notice = death_notice_key(work.tables, step.first))
+      work.tables.death_notices.erase(*notice);
     if (is_unfinished(step.to)) announce_redrive(work, step.first, facts);
   }
 }
@@ -199,10 +200,9 @@ bool keeps_key_when_dead(const Work& work, const TaskFacts& facts) {
 }
 
 // A worker knows that a task is dead only if its own nack has ended it.
-bool is_unreported_death(const Transition& step) {
-  const bool is_nack = step.from == TaskState::kClaimed &&
-                       (step.cause == Cause::kKilled || step.cause == Cause::kAttemptsSpent);
-  return step.to == TaskState::kDead && !is_nack;
+bool is_nack(const Transition& death) {
+  return death.from == TaskState::kClaimed &&
+         (death.cause == Cause::kKilled || death.cause == Cause::kAttemptsSpent);
 }
 
 void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
@@ -217,9 +217,15 @@ void enter_ended(Work& work, const Transition& step, const TaskFacts& facts,
     release_key(work, task, facts);
   work.tables.families.reconsider(task);
   announce_end(work, task, facts, step.to);
-  if (work.since(Rules::k8) && is_unreported_death(step))
-    work.tables.death_notices.insert({facts.queue, task}, {});
-  if (step.to == TaskState::kDead) return end_as_dead(work, task, facts);
+  if (step.to == TaskState::kDead) {
+    end_as_dead(work, task, facts);
+    if (work.since(Rules::k8) && !is_nack(step)) {
+      const auto notice = death_notice_key(work.tables, task);
+      BATON_CHECK(notice.has_value());
+      work.tables.death_notices.insert(*notice, {});
+    }
+    return;
+  }
   if (step.to == TaskState::kQuarantined) return end_as_quarantined(work, task, facts);
   if (step.to == TaskState::kVoid) return end_as_void(work, task, facts);
   end_for_good(work, task, facts, step.to, step.cause, result);

@@ -121,6 +121,17 @@ void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire) {
   }
 }
 
+void encode_place(const TaskView& task, v1::RecordKind kind, v1::ResultPlace* wire) {
+  const bool is_result = kind == v1::RECORD_RESULT;
+  const ResultPlace& record = is_result ? task.result : task.checkpoint;
+  wire->set_task(task.task.value());
+  wire->set_token((is_result ? task.token : task.checkpoint_token).value());
+  wire->set_shard(record.shard.value());
+  wire->set_kind(kind);
+  wire->set_lsn(record.lsn.value());
+  wire->set_length(record.bytes);
+}
+
 void encode_members(const Ledger& ledger, v1::MembersAnswer* wire) {
   std::map<StoreId, v1::Member*> members;
   const bool has_moves = ledger.rules() >= Rules::k7;

@@ -25,6 +25,8 @@ void encode_view(const ManagerView& view, const ManagerLiveness::Beat* beat, v1:
 void encode_view(const SessionView& view, SessionId session, v1::ResyncState* wire);
 void encode_view(const HistoryPage& page, v1::HistoryPage* wire);
 void encode_view(const LiveOffsets& view, v1::LiveAnswer* wire);
+// Tells where the task's result or checkpoint is stored.
+void encode_place(const TaskView& task, v1::RecordKind kind, v1::ResultPlace* wire);
 void encode_members(const Ledger& ledger, v1::MembersAnswer* wire);
 
 }  // namespace baton::center

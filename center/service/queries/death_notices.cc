@@ -10,10 +10,15 @@ bool may_consume(const Caller& caller, const std::string& queue) {
   return (caller.rights->on(queue) & right::kConsume) != 0;
 }
 
+Millis lease_of(const v1::DeathNoticeTake& query) {
+  return query.lease_ms() == 0 ? DeathNotices::kLeaseDefault : Millis(query.lease_ms());
+}
+
 Status check_notice_query(const v1::DeathNoticeTake& query) {
   if (query.queue_size() > int{kSessionLinesMax}) return invalid_query("name at most 64 queues");
+  if (query.type_size() > int{kBatchItemsMax}) return invalid_query("name at most 1,024 types");
   for (const std::string& queue : query.queue()) BATON_RETURN_IF_ERROR(validate_queue_name(queue));
-  return query.lease_ms() == 0 ? Status() : validate_lease(Millis(query.lease_ms()));
+  return validate_lease(lease_of(query));
 }
 
 }  // namespace
@@ -21,58 +26,70 @@ Status check_notice_query(const v1::DeathNoticeTake& query) {
 void DeathNotices::on_query(const v1::DeathNoticeTake& query, const Caller& caller,
                             QueryReply reply) {
   if (const Status valid = check_notice_query(query); !valid.ok()) return reply.refuse(valid);
+  const TaskId kept(query.keep());
+  if (may_take(kept, caller)) leases_[kept].until = loop_.now() + lease_of(query);
   const TaskId done(query.done());
-  const Result<TaskView> found = host_.ledger().find(done);
-  if (!found.ok() || !may_consume(caller, found.value().queue) ||
-      !host_.ledger().has_death_notice(found.value().queue, done))
-    return hand_out(query, caller, reply);
-  proposer_.push_own(EndDeathNotice{found.value().queue, done},
-                     [this, done, query, caller, reply](Lsn, const Outcome* outcome) {
+  if (!may_take(done, caller)) return hand_out(query, caller, reply);
+  proposer_.push_own(EndDeathNotice{done},
+                     [this, query, caller, reply](Lsn, const Outcome* outcome) {
                        const Status status = status_of_own(outcome);
                        if (!status.ok()) return reply.refuse(status);
-                       leases_.erase(done);
+                       leases_.erase(TaskId(query.done()));
                        hand_out(query, caller, reply);
                      });
+}
+
+// A notice also ends when its task is redriven or deleted.
+void DeathNotices::on_applied(const Effects& effects) {
+  if (leases_.empty()) return;
+  for (const Transition& step : effects.transitions) {
+    if (step.from != TaskState::kDead) continue;
+    const TaskId end(step.first.value() + step.count);
+    leases_.erase(leases_.lower_bound(step.first), leases_.lower_bound(end));
+  }
+}
+
+bool DeathNotices::may_take(TaskId task, const Caller& caller) const {
+  const Ledger& ledger = host_.ledger();
+  return ledger.has_death_notice(task) && may_consume(caller, ledger.find(task).value().queue);
 }
 
 void DeathNotices::hand_out(const v1::DeathNoticeTake& query, const Caller& caller,
                             QueryReply reply) {
   const Ledger& ledger = host_.ledger();
   v1::ChannelAnswer answer = client_answer_at(ledger.index());
-  const Millis lease = query.lease_ms() == 0 ? kLeaseDefault : Millis(query.lease_ms());
-  for (const std::string& queue : query.queue()) {
-    const TaskId task = may_consume(caller, queue) ? lease_next(queue, lease) : TaskId();
+  const std::vector<std::string> types(query.type().begin(), query.type().end());
+  const auto queues = static_cast<std::size_t>(query.queue_size());
+  for (std::size_t i = 0; i < queues; ++i) {
+    const std::string& queue = query.queue(static_cast<int>((handed_out_ + i) % queues));
+    const TaskId task =
+        may_consume(caller, queue) ? lease_next(queue, types, lease_of(query)) : TaskId();
     if (!task) continue;
+    ++handed_out_;
     TaskView view = ledger.find(task).value();
     view.signals.clear();
+    if (view.checkpoint) encode_place(view, v1::RECORD_CHECKPOINT, answer.mutable_checkpoint());
     encode_view(std::move(view), manager_of(task, ledger.managers(/*removed_too=*/true)),
                 answer.mutable_answer()->mutable_task());
     break;
   }
-  forget_stale_leases();
   reply(answer);
 }
 
-TaskId DeathNotices::lease_next(const std::string& queue, Millis lease) {
+TaskId DeathNotices::lease_next(const std::string& queue, const std::vector<std::string>& types,
+                                Millis lease) {
   const MonoTime now = loop_.now();
-  for (const TaskId task : host_.ledger().death_notices(queue, kOpenMax)) {
+  for (const TaskId task : host_.ledger().death_notices(queue, types, kOpenMax)) {
     Lease& held = leases_[task];
     if (held.until > now) continue;
-    held = {queue, now + lease, held.offers + 1};
+    held = {now + lease, held.offers + 1};
     if (held.offers <= kOffersMax) return task;
-    proposer_.push_own(EndDeathNotice{queue, task},
+    logger_.warn("no worker has confirmed the notice of a dead task, so it is dropped",
+                 {kv("task", task), kv("queue", queue)});
+    proposer_.push_own(EndDeathNotice{task},
                        [this, task](Lsn, const Outcome*) { leases_.erase(task); });
   }
   return {};
-}
-
-// A notice also ends when its task is redriven or deleted.
-void DeathNotices::forget_stale_leases() {
-  if (leases_.size() <= 2 * swept_size_) return;
-  std::erase_if(leases_, [this](const auto& lease) {
-    return !host_.ledger().has_death_notice(lease.second.queue, lease.first);
-  });
-  swept_size_ = leases_.size();
 }
 
 }  // namespace baton::center

@@ -266,6 +266,7 @@ void QueryService::show_status(QueryReply reply) {
 void QueryService::on_applied(const Effects& effects) {
   fresh_.on_applied();
   tasks_.on_applied(effects);
+  death_notices_.on_applied(effects);
 }
 
 void QueryService::on_beat(Incarnation manager, const v1::ChannelBeat& beat) {

@@ -33,10 +33,10 @@ class QueryService {
   using ScheduleQueries = std::function<void(const v1::Query&, const Caller&, QueryReply)>;
 
   // The referenced objects must outlive this one.
-  QueryService(Loop& loop, LedgerHost& host, EntryProposer& proposer, ChangeOrder& order,
-               Finalizer& finalizer, Centers& centers, const ShardService& shards, Gate& access,
-               const Calendar& calendar, ClusterRoom& room, ListQueries lists, FreshView::Ask ask,
-               ScheduleQueries schedules)
+  QueryService(Loop& loop, Logger& logger, LedgerHost& host, EntryProposer& proposer,
+               ChangeOrder& order, Finalizer& finalizer, Centers& centers,
+               const ShardService& shards, Gate& access, const Calendar& calendar,
+               ClusterRoom& room, ListQueries lists, FreshView::Ask ask, ScheduleQueries schedules)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -49,7 +49,7 @@ class QueryService {
         room_(room),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
-        death_notices_(loop, host, proposer),
+        death_notices_(loop, logger, host, proposer),
         catalog_(loop, host, proposer, order, shards, room),
         fresh_(loop, host, std::move(ask)),
         schedules_(std::move(schedules)) {}

@@ -38,13 +38,7 @@ void locate_record(const TaskView& task, v1::RecordKind kind,
     return set_client_status(
         {ErrorCode::kDataLoss, "the manager that stored the " + what + " was removed"}, answer);
   }
-  v1::ResultPlace* place = answer.mutable_result();
-  place->set_task(task.task.value());
-  place->set_token((is_result ? task.token : task.checkpoint_token).value());
-  place->set_shard(record.shard.value());
-  place->set_kind(kind);
-  place->set_lsn(record.lsn.value());
-  place->set_length(record.bytes);
+  encode_place(task, kind, answer.mutable_result());
 }
 
 // Returns the location of the result, with lsn 0 if the task was completed without one. An acked

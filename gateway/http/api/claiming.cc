@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "gateway/http/api/json_reader.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_headers.h"
 #include "gateway/http/api/task_json.h"
@@ -27,6 +28,7 @@ void write_notice(JsonWriter& json, const client::DeathNotice& notice) {
       .text_if_any("requestId", task.options.key)
       .text_if_any("orderKey", task.options.order_key);
   write_text_headers(json, task.options.headers).bytes("payload", task.payload);
+  if (!task.checkpoint.empty()) json.bytes("checkpoint", task.checkpoint);
   if (task.is_tombstone()) json.flag("tombstone", true);
   json.end();
 }
@@ -86,6 +88,22 @@ std::vector<std::string> read_queues(Fields& fields) {
   return queues;
 }
 
+// Unlike the items of other lists, a type may contain commas and brackets.
+std::vector<std::string> read_types(Fields& fields) {
+  std::vector<std::string> types;
+  const Field* field = fields.find("types");
+  if (field == nullptr) return types;
+  JsonReader json(field->text);
+  bool is_valid = json.take('[');
+  while (is_valid && (types.empty() || json.take(','))) {
+    is_valid = types.size() < kBatchItemsMax && json.read_string(types.emplace_back()) &&
+               types.back().size() <= kTaskTextBytesMax;
+  }
+  fields.require(is_valid && json.take(']') && json.expect_end(),
+                 "types must be a JSON list of 1 to 1,024 strings, each of at most 200 bytes");
+  return types;
+}
+
 void release_unseen(client::BearerClaims& claims, const Deliveries& deliveries) {
   for (const client::Delivery& unseen : deliveries) {
     claims.release({unseen.task, unseen.token}, /*started=*/false,
@@ -110,7 +128,8 @@ void reply_with_claims(const Reply& reply, JsonWriter json, Deliveries deliverie
 }
 
 void reply_with_notice(const Reply& reply, std::optional<client::DeathNotice> notice) {
-  const std::size_t bytes = notice ? notice->task.payload.size() : 0;
+  const std::size_t bytes =
+      notice ? notice->task.payload.size() + notice->task.checkpoint.size() : 0;
   reply.aside(bytes, [notice = std::move(notice)] {
     JsonWriter json;
     json.list("notices");

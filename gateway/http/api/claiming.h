@@ -16,6 +16,7 @@ client::ClaimWish read_wish(Fields& fields, const Exchange& exchange, std::uint3
 // Returns 0 if the request has no lease.
 Millis read_lease(Fields& fields);
 std::vector<std::string> read_queues(Fields& fields);
+std::vector<std::string> read_types(Fields& fields);
 
 // `json` may have other members already. If the caller is gone first, the claims are released.
 void reply_with_claims(const Reply& reply, JsonWriter json, Deliveries deliveries);

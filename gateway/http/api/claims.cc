@@ -101,13 +101,13 @@ Status claim_from_queues(Call& call) {
 }
 
 Status take_death_notice(Call& call) {
-  std::vector<std::string> queues = read_queues(call.fields);
-  const Millis lease = read_lease(call.fields);
-  const TaskId done = call.fields.task("done");
-  if (call.fields.number("max", 0, 1) == 0U) queues.clear();
+  client::NoticeWish wish{read_queues(call.fields), read_lease(call.fields),
+                          call.fields.task("done"), call.fields.task("keep"),
+                          read_types(call.fields)};
+  if (call.fields.number("max", 0, 1) == 0U) wish.queues.clear();
   BATON_RETURN_IF_ERROR(call.fields.check());
   claims_of(call).take_notice(
-      queues, lease, done, [reply = call.reply](Result<std::optional<client::DeathNotice>> notice) {
+      wish, [reply = call.reply](Result<std::optional<client::DeathNotice>> notice) {
         if (reply.passes(notice.status())) reply_with_notice(reply, std::move(notice).value());
       });
   return {};

@@ -262,27 +262,30 @@ def test_users_have_their_own_numbers_and_learn_nothing_of_other_queues(cluster)
 
 @pytest.mark.cluster(managers=2, http=True)
 def test_a_worker_is_told_of_a_task_that_has_died_without_its_failure(a, b):
-    options = {"queue": "told", "taskType": "mail", "taskName": "welcome", "requestId": "r", "headers": {"tenant": "7"},
+    options = {"queue": "told", "taskType": "mail[a,b]", "taskName": "welcome", "requestId": "r", "headers": {"tenant": "7"},
                "payload": "x" * 200_000}
     task = a("POST /tasks", options, 201)["taskId"]
     claim, = b("POST /queues/told/claims?wait=20")["claims"]
-    operate(b, on(claim, "fail", delay="1h"))
+    operate(b, on(claim, "checkpoint", checkpoint="half"), on(claim, "fail", delay="1h"))
     wish = {"queues": ["unused", "told"]}
     assert b("POST /dead/notices", wish) == {"notices": []}
     a(f"POST /tasks/{task}/kill", {"reason": "unwanted"})
     assert b("POST /dead/notices", {**wish, "max": 0}) == {"notices": []}
-    notice, = b("POST /dead/notices", wish)["notices"]
+    assert b("POST /dead/notices", {**wish, "types": ["mail"]}) == {"notices": []}
+    notice, = b("POST /dead/notices", {**wish, "types": ["mail", "mail[a,b]"]})["notices"]
     same = {name: claim[name] for name in ("taskId", "uid", "createdAt")}
-    assert_has_fields(notice, {**options, **same, "reason": "unwanted", "attempt": 1, "failures": 1})
-    assert a("POST /dead/notices", wish) == {"notices": []}
+    assert_has_fields(notice, {**options, **same, "reason": "unwanted", "attempt": 1, "failures": 1, "checkpoint": "half"})
+    assert a("POST /dead/notices", {**wish, "keep": task}) == {"notices": []}
     assert a("POST /dead/notices", {**wish, "done": task}) == {"notices": []}
     a(f"POST /tasks/{task}/redrive")
+    claim, = b("POST /queues/told/claims?wait=20")["claims"]
+    operate(b, on(claim, "checkpoint", checkpointBase64="/w=="), on(claim, "fail", delay="1h"))
     a(f"POST /tasks/{task}/kill")
-    assert [notice["taskId"] for notice in a("POST /dead/notices", {**wish, "lease": "1h"})["notices"]] == [task]
+    assert_has_fields(a("POST /dead/notices", {**wish, "lease": "1h"})["notices"][0], {"taskId": task, "checkpointBase64": "/w=="})
     binary = a("POST /tasks", {"queue": "told", "payloadBase64": "/w=="}, 201)["taskId"]
     a(f"POST /tasks/{binary}/kill")
     assert_has_fields(a("POST /dead/notices", wish)["notices"][0], {"taskId": binary, "payloadBase64": "/w==", "attempt": 0})
-    for wrong in ({"queues": []}, {"lease": 1}, {"max": 2}, {"done": "soon"}):
+    for wrong in ({"queues": []}, {"lease": 1}, {"max": 2}, {"done": "soon"}, {"types": []}, {"types": "mail"}, {"types": ["t"] * 1025}):
         a("POST /dead/notices", {**wish, **wrong}, 400)
 
 

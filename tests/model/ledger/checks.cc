@@ -550,7 +550,7 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
     BATON_SAME("lost of " + name, real.position_of(name, "").lost, told.lost);
   }
   for (const auto& [id, task] : expected.tasks) {
-    BATON_SAME("death notice of " + text(id), real.has_death_notice(task.queue, id),
+    BATON_SAME("death notice of " + text(id), real.has_death_notice(id),
                task.state == TaskState::kDead && task.is_untold);
   }
   const QueuePage page = real.list_queues("", "", 1000);

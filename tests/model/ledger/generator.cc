@@ -159,8 +159,7 @@ Command Generator::center_command() {
   if (chance(4)) return VoidCredit{Incarnation(1 + random_.below(2 * kManagers))};
   if (chance(4)) {
     const TaskId task = any_that([](const OracleTask& one) { return one.is_untold; });
-    if (const auto found = oracle_.tasks.find(task); found != oracle_.tasks.end())
-      return EndDeathNotice{found->second.queue, task};
+    if (task) return EndDeathNotice{task};
   }
   if (chance(2)) return manager_command("m1");  // invalid from the center
   return member_command();

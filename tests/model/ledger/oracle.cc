@@ -155,7 +155,7 @@ Outcome Oracle::apply_command(const std::string& from, const Command& command) {
   }
   if (const auto* c = std::get_if<EndDeathNotice>(&command)) {
     const auto task = tasks.find(c->task);
-    if (task != tasks.end() && task->second.queue == c->queue) task->second.is_untold = false;
+    if (task != tasks.end()) task->second.is_untold = false;
   }
   if (const auto* c = std::get_if<TermStart>(&command)) begin_term(*c);
   if (const auto* c = std::get_if<Tick>(&command)) tick(*c);

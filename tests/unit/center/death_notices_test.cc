@@ -10,7 +10,7 @@ using Tasks = std::vector<TaskId>;
 struct NoticeWorld : FlowWorld {
   using FlowWorld::FlowWorld;
 
-  Tasks notices() { return ledger().death_notices("q", 100); }
+  Tasks notices() { return ledger().death_notices("q", {}, 100); }
   TaskId add_killed(TestManager& at) {
     const TaskId task = add(at);
     REQUIRE(act(TaskAction::kKill, task).status.ok());
@@ -32,16 +32,16 @@ TEST_CASE_METHOD(NoticeWorld, "an expiry and a timeout leave notices that outliv
   pass(2min);
   restart();
   CHECK(notices() == Tasks{cut_off, late});
-  CHECK(ledger().death_notices("q", 1) == Tasks{cut_off});
-  CHECK(ledger().death_notices("other", 1).empty());
+  CHECK(ledger().death_notices("q", {}, 1) == Tasks{cut_off});
+  CHECK(ledger().death_notices("other", {}, 1).empty());
 }
 
 TEST_CASE_METHOD(NoticeWorld, "a notice ends when it is confirmed, or when its task is not dead") {
   const Tasks dead{add_killed(m), add_killed(m), add_killed(m)};
-  CHECK(tell(m.incarnation, EndDeathNotice{"q", dead[0]}).code() == ErrorCode::kDenied);
-  REQUIRE(tell({}, EndDeathNotice{"other", dead[0]}).ok());
+  CHECK(tell(m.incarnation, EndDeathNotice{dead[0]}).code() == ErrorCode::kDenied);
+  REQUIRE(tell({}, EndDeathNotice{TaskId(m.shard, Offset(99))}).ok());
   CHECK(notices() == dead);
-  REQUIRE(tell({}, EndDeathNotice{"q", dead[0]}).ok());
+  REQUIRE(tell({}, EndDeathNotice{dead[0]}).ok());
   act(TaskAction::kRedrive, dead[1]);
   act(TaskAction::kDiscard, dead[2]);
   CHECK(notices().empty());
@@ -56,6 +56,16 @@ TEST_CASE_METHOD(NoticeWorld, "a notice waits for its shard, and holds up no oth
   CHECK(notices() == Tasks{dead[1]});
   start(m, 2);
   CHECK(notices() == dead);
+}
+
+TEST_CASE_METHOD(NoticeWorld, "the notices of other types hide none of those that are asked for") {
+  Tasks dead;
+  for (const char* type : {"theirs", "", "theirs", "mine", "also mine"})
+    act(TaskAction::kKill, dead.emplace_back(add(m, {.type = type})));
+  restart();
+  CHECK(ledger().death_notices("q", {"mine", "unused"}, 1) == Tasks{dead[3]});
+  CHECK(ledger().death_notices("q", {"mine", "also mine"}, 9).size() == 2);
+  CHECK(notices().size() == dead.size());
 }
 
 TEST_CASE("a task that has died below level 8 has no notice") {

@@ -18,17 +18,22 @@ struct NoticeWorld : CenterWorld {
     manager->send({created(*manager, Offset(1), 2, "q")});
     first = TaskId(manager->shard, Offset(1));
     second = TaskId(manager->shard, Offset(2));
-    v1::Command kill;
-    encode_command(ActOn{TaskAction::kKill, {first, second}, "unwanted"}, &kill);
-    manager->send({kill});
+    act(TaskAction::kKill, {first, second});
   }
 
-  TaskId take(TaskId done = {}) {
+  void act(TaskAction action, const std::vector<TaskId>& tasks) {
+    v1::Command command;
+    encode_command(ActOn{action, tasks, ""}, &command);
+    manager->send({command});
+  }
+
+  TaskId take(TaskId done = {}, TaskId keep = {}) {
     v1::Query query;
     query.mutable_death_notice_take()->add_queue("other");
     query.mutable_death_notice_take()->add_queue("q");
     query.mutable_death_notice_take()->set_lease_ms(3000);
     query.mutable_death_notice_take()->set_done(done.value());
+    query.mutable_death_notice_take()->set_keep(keep.value());
     const v1::ChannelAnswer answer = manager->ask_client(query);
     REQUIRE(answer.code() == v1::OK);
     return TaskId(answer.answer().task().task());
@@ -66,7 +71,34 @@ TEST_CASE_METHOD(NoticeWorld, "a notice that no worker confirms is dropped after
   }
   CHECK_FALSE(take());
   run(3s);
-  CHECK_FALSE(center->state().ledger.has_death_notice("q", first));
+  CHECK_FALSE(center->state().ledger.has_death_notice(first));
+  CHECK(logger.contains("so it is dropped"));
+}
+
+TEST_CASE_METHOD(NoticeWorld, "a notice that is kept stays with its worker") {
+  CHECK(take(second) == first);
+  for (int i = 0; i < 3; ++i) {
+    run(2s);
+    CHECK_FALSE(take({}, first));
+  }
+  run(3s);
+  CHECK(take() == first);
+}
+
+TEST_CASE_METHOD(NoticeWorld,
+                 "the second death of a task does not wait for the lease of its first") {
+  CHECK(take(second) == first);
+  act(TaskAction::kRedrive, {first});
+  act(TaskAction::kKill, {first});
+  CHECK(take() == first);
+}
+
+TEST_CASE_METHOD(NoticeWorld, "the queues of a worker take turns") {
+  manager->send({created(*manager, Offset(3), 2, "other")});
+  const TaskId other(manager->shard, Offset(3));
+  act(TaskAction::kKill, {other, TaskId(manager->shard, Offset(4))});
+  CHECK(take() == other);
+  CHECK(take() == first);
 }
 
 TEST_CASE_METHOD(NoticeWorld, "asking for notices writes no entry while there are none") {

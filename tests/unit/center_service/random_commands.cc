@@ -254,7 +254,7 @@ Command RandomCommands::without_user(int kind) {
     case 33:
       return VoidCredit{Incarnation(number(1000))};
     case 34:
-      return EndDeathNotice{name(), TaskId(shard(), Offset(1 + number(1000)))};
+      return EndDeathNotice{TaskId(shard(), Offset(1 + number(1000)))};
     case 29: {
       WriteCatalog write{{{"a/" + name(), number(1000), name(), number(1000), shard()},
                           {"b/" + name(), number(1000), {}, number(1000), shard()}},
