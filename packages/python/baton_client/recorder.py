@@ -36,6 +36,11 @@ def _asgiref() -> Any:
     return "django.db" in sys.modules and sys.modules.get("asgiref.sync")
 
 
+def _runs_in_loop(handler: Handler, claim: Claim) -> bool:
+    """The hooks for a dead task, whose claim has no token, are called outside of the event loop."""
+    return handler.is_async and bool(claim.token)
+
+
 class Recorder(Backend):
     """`sent` has the calls that have made a task, and `published` has the events."""
 
@@ -57,11 +62,11 @@ class Recorder(Backend):
         """
         with closing(asyncio.Runner(loop_factory=asyncio.new_event_loop)) as loop:
             for handler, claim in (attempts := self._attempts()):
-                if handler.is_async and (asgiref := _asgiref()):
+                if (is_async := _runs_in_loop(handler, claim)) and (asgiref := _asgiref()):
                     asgiref.async_to_sync(self._run_in_loop)(itertools.chain([(handler, claim)], attempts))
                     break
                 running, context = self._run(handler, claim), copy_context()  # No variable of one task reaches the next.
-                self._end(claim, loop.run(running, context=context) if handler.is_async else context.run(lambda: block(running)))
+                self._end(claim, loop.run(running, context=context) if is_async else context.run(lambda: block(running)))
 
     async def drain_async(self) -> None:
         await self._run_in_loop(self._attempts())
@@ -69,7 +74,7 @@ class Recorder(Backend):
     async def _run_in_loop(self, attempts: Iterator[tuple[Handler, Claim]]) -> None:
         for handler, claim in attempts:
             running = self._run(handler, claim)
-            if not handler.is_async:
+            if not _runs_in_loop(handler, claim):
                 call: Callable[[], Any] = functools.partial(block, running)
                 running = asgiref.sync_to_async(call)() if (asgiref := _asgiref()) else asyncio.to_thread(call)
             self._end(claim, await asyncio.create_task(running))
@@ -97,8 +102,8 @@ class Recorder(Backend):
                     yield self._app.handlers[task["taskType"]], to_claim(dict(task, attemptLimit=limit))
             while self._rules and self._rules.deaths:
                 if handler := self._app.handlers.get((task := self._rules.deaths.popleft())["taskType"]):
-                    is_idle = False  # A hook may send tasks. Hooks are called outside of the event loop.
-                    yield handler._replace(is_async=False), to_claim(dict(task, token="", attempt=task.get("attempts", 0)))
+                    is_idle = False  # A hook may send tasks.
+                    yield handler, to_claim(dict(task, token="", attempt=task.get("attempts", 0)))
             if is_idle:
                 return
         raise invalid(f"the tasks still send new tasks or sleep after {_ROUNDS_MAX} rounds of drain()")

@@ -121,12 +121,9 @@ class Runner:
         match message:
             case Assign() if self._loop and self._is_async(message):
                 self._loop.call_soon_threadsafe(self._start, self._share(message, self._accept(message)))
-            case Assign() if self._loop:
+            case Assign():
                 attempt = self._share(message, self._accept(message))
                 self._threads.submit(lambda: self._context.copy().run(lambda: block(attempt)))
-            case Assign():  # A notice, while a handler has the main thread and its loop.
-                attempt = self._share(message, self._accept(message, asyncio.run))
-                threading.Thread(target=self._context.copy().run, args=(block, attempt), daemon=True).start()
             case Lost(token=token, stop=False) if lost := self._executions.get(token):
                 lost.lost = True
             case Lost(token=token, stop=True):
@@ -141,8 +138,8 @@ class Runner:
     def _is_async(self, task: Assign) -> bool:
         return not task.failure and self._app.handlers[task.handler].is_async
 
-    def _accept(self, task: Assign, complete: Callable[[Coroutine[Any, Any, Any]], Any] | None = None) -> WorkerExecution:
-        execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, complete or self._complete)
+    def _accept(self, task: Assign) -> WorkerExecution:
+        execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, self._complete)
         execution.lost |= self._last_stop == task.token
         return execution
 

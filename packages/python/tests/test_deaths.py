@@ -111,18 +111,48 @@ def test_two_workers_tell_each_of_many_deaths_once(program, proxy):
 
 
 @MODES
-def test_a_death_is_told_while_all_slots_are_busy_and_adds_no_slot(program, proxy, flag):
-    program.write(TASKS)
+def test_a_busy_worker_tells_of_a_death_when_a_slot_is_free_and_starts_no_extra_process(program, proxy, flag):
+    program.write("app.on_worker_start(lambda: note('started'))\n", TASKS)
     program.work(flag)
-    runs = [program.send("hold") for _ in range(2)]
+    run = program.send("hold")
     program.await_notes("holding")
-    for count in (1, 2):
-        send_doomed(program)
-        wait_for(lambda: len(proxy.confirmed()) == count)
-    assert (len(program.notes("last")), len(program.notes("holding"))) == (2, 1)
+    fails(doomed := send_doomed(program), None)
     (program.folder / "go").touch()
-    for run in runs:
-        run.wait(PATIENCE)
+    run.wait(PATIENCE)
+    assert wait_for(proxy.confirmed) == [doomed.id]
+    assert len(program.notes("started")) == 1
+
+
+def test_tasks_take_turns_with_slow_hooks(program):
+    program.write("app.on_last_failure(lambda job, error: (note('told'), time.sleep(0.5)))")
+    for run in [send_doomed(program, "pid") for _ in range(20)]:
+        fails(run, None)
+    program.work()
+    program.await_notes("told")
+    for _ in range(3):
+        program.send("pid").wait(PATIENCE)
+    assert len(program.notes("told")) < 20
+
+
+def test_a_notice_stays_with_its_worker_for_longer_than_a_lease(program, proxy):
+    program.write(SLOW_HOOK)
+    run = send_doomed(program, "pid")
+    for _ in range(2):
+        program.work("--lease=3s")
+    wait_for(lambda: sum("keep" in each for each in proxy.asked) >= 6)
+    (program.folder / "end").touch()
+    assert wait_for(proxy.confirmed) == [run.id] and len(program.notes("begun")) == 1
+
+
+def test_the_hook_sees_the_checkpoint_of_the_last_attempt(program):
+    program.write('''
+        task(name="upload")(lambda: (current_job().save({"upload": "u-7"}), 1 / 0))
+        app.on_last_failure(lambda job, error: note("last", job.checkpoint))
+    ''')
+    program.work()
+    program.send("pid").wait(PATIENCE)
+    program.send("upload", attempts=2, backoff="1h", total_timeout=2)
+    assert program.await_notes("last") == [[{"upload": "u-7"}]]
 
 
 def test_the_hook_gets_what_a_run_gets_and_can_send_but_not_save(program):
@@ -143,21 +173,24 @@ def test_the_hook_gets_what_a_run_gets_and_can_send_but_not_save(program):
             try:
                 job.save(1)
             except ClaimLost:
-                follow_up.send([job.arguments["day"].year, job.headers, bool(job.uid), current_job() is job])
+                job.spawn(follow_up.call([job.arguments["day"].year, job.headers, bool(job.uid), current_job() is job]))
     ''')
     program.send("book", {"day": "2027-01-04"}, headers={"tenant": "acme"}, after=[send_doomed(program)])
     program.work()
     assert program.await_notes("sent") == [[2027, {"tenant": "acme"}, True, True]]
 
 
-def test_the_death_of_an_unknown_type_is_neither_logged_nor_confirmed(program, proxy):
+def test_a_death_is_left_to_a_worker_that_has_the_function(program, proxy):
     program.write(TRACKER, TASKS)
-    fails(send_doomed(program, "newer"), None)
-    fails(known := send_doomed(program), None)
+    foreign, known = [send_doomed(program, "newer") for _ in range(300)], send_doomed(program)
+    fails(known, None)
     worker = program.work()
     wait_for(lambda: proxy.confirmed() and "done" not in proxy.asked[-1])
     stop(worker)
     assert (proxy.confirmed(), len(program.notes("last")), len(logged_deaths(program))) == ([known.id], 1, 1)
+    program.write(TASKS, "    task(name='newer')(lambda: None)\n")
+    program.work()
+    wait_for(lambda: len(proxy.confirmed()) == len(foreign) + 1)
 
 
 @MODES

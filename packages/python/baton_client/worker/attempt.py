@@ -125,10 +125,6 @@ class Attempt:
         notice.held = notice.is_async = False
         return notice
 
-    def is_death(self) -> bool:
-        """Tells whether this is a notice that the cluster has handed out. It must start before its lease ends."""
-        return self.failure is not None and self.failure.attempt is None
-
     def is_urgent(self) -> bool:
         return self._has_ending() or bool(self.saves) or not self.log.fits_one_chunk()
 

@@ -64,7 +64,7 @@ def run_worker(flags: Namespace, load: Callable[[str], Serve]) -> None:
     serve, own = (load(flags.app), Process()) if flags.single_process else (None, None)
     # The kernel ends all processes of a container with its first one.
     has_guardian = not (own or flags.threads or os.getpid() == 1) and Guardian.is_possible()
-    guardian = Guardian(flags.concurrency + 1) if has_guardian else None  # The notice of a death needs no slot.
+    guardian = Guardian(flags.concurrency) if has_guardian else None
     supervisor = Supervisor(flags, lambda: own or ChildProcess(flags.app, guardian))
     loop = asyncio.SelectorEventLoop()  # The default loop of Windows cannot watch sockets.
     signals: list[int] = []

@@ -54,10 +54,8 @@ class RunnerPool:
     def _is_shared(self, handler: str) -> bool:
         return self.shares[handler] if handler else any(self.shares.values())
 
-    def take(self, handler: str, is_urgent: bool = False) -> Process | None:
-        """With --single-process there can be no spare runner, so what is urgent gets the busy one."""
-        busy = next(iter(self._single), None) if is_urgent and self._flags.single_process else None
-        process = self._shared if self._is_shared(handler) else self._idle.pop() if self._idle else busy
+    def take(self, handler: str) -> Process | None:
+        process = self._shared if self._is_shared(handler) else self._idle.pop() if self._idle else None
         if process:
             process.tasks += 1
             process.unfinished += 1
@@ -73,7 +71,7 @@ class RunnerPool:
         if isinstance(process, ChildProcess) and (process.tasks == self._flags.max_tasks_per_child
                                                   or (memory and process.resident_bytes() > memory)):
             self._withdraw(process)
-        if process in self._single and not process.unfinished:
+        if process in self._single:
             self._idle.append(process)
         elif process is not self._shared and not process.unfinished:
             self.retire(process)
@@ -98,15 +96,12 @@ class RunnerPool:
     def _kill_later(self, process: Process, delay: float, if_among: set[Process]) -> None:
         asyncio.get_running_loop().call_later(delay, lambda: process.kill() if process in if_among else None)
 
-    def replenish(self, waiting: list[str], replace: bool = True, spare: bool = False) -> None:
-        """Starts runners for the handlers that wait, and in the place of those that have ended, only a few at a time.
-
-        With `spare`, there may be one more runner than slots.
-        """
+    def replenish(self, waiting: list[str], replace: bool = True) -> None:
+        """Starts runners for the handlers that wait, and in the place of those that have ended, only a few at a time."""
         kinds = [self._is_shared(handler) for handler in waiting]
         self._wanted_shared = any(kinds) or (replace and self._wanted_shared)
         needed = len(self._single) - len(self._idle) + kinds.count(False)
-        self._wanted_single = max(min(needed, self._slots + (spare and not self._flags.single_process)), replace * self._wanted_single)
+        self._wanted_single = max(min(needed, self._slots), replace * self._wanted_single)
         if self._are_mostly_idle():
             self._wanted_single = min(self._wanted_single, len(self._single) + sum(not each.shared for each in self._starting))
         missing = [True] * (self._wanted_shared and not self._shared and not any(each.shared for each in self._starting))

@@ -72,7 +72,7 @@ class Process:
         self.work.send(Begin(slots if self.shared else 0))
 
     def run(self, task: Assign) -> None:
-        (self.control if self.shared or self.unfinished > 1 else self.work).send(task)
+        (self.control if self.shared else self.work).send(task)
 
     def finish(self) -> None:
         """One of its attempts has ended in good order."""

@@ -13,7 +13,7 @@ from time import monotonic
 
 from ..errors import invalid
 from ..running.claim import Claim, Operation
-from ..running.handler import choose_handler
+from ..running.handler import choose_handler, types_served
 from ..sending.schedules import create_missing
 from ..transport.cluster import ANSWER_TIMEOUT, Cluster
 from ..values import Object, logger
@@ -65,7 +65,7 @@ class Supervisor:
         self._waiting: deque[Attempt] = deque()
         self._finished_at: deque[float] = deque(maxlen=flags.prefetch)
         self._interruptions: deque[tuple[str, int]] = deque(maxlen=CLAIMS_MAX)  # Those that were logged.
-        self._deaths = Deaths(self._on_death)
+        self._deaths = Deaths(self._on_death, flags.lease)
         self._serving = self._stopping = False
         self._drain_until = math.inf
 
@@ -102,8 +102,7 @@ class Supervisor:
             self._pool.reap()
         elif os.getpid() == 1:
             self._pool.reap_orphans()
-        self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping,
-                             spare=any(each.is_death() for each in self._waiting))
+        self._pool.replenish([each.handler for each in self._waiting if each.failure or not self._stopping], replace=not self._stopping)
 
     async def _work(self, app: Ready) -> None:
         self._handlers, self._has_failure_hooks = app.handlers, app.has_failure_hooks
@@ -119,7 +118,7 @@ class Supervisor:
         # With a Cluster of its own, its retries do not move the session to another manager.
         creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), app.schedules))
         requests, failure = asyncio.create_task(self._session.run()), ""
-        deaths = asyncio.create_task(self._deaths.run(cluster, queues))
+        deaths = asyncio.create_task(self._deaths.run(cluster, queues, types_served(app.handlers, queues)))
         while not requests.done() or (not requests.exception()
                                       and (self._running or not (self._pool.failure if self._waiting else deaths.done()))):
             if monotonic() > self._drain_until + self._flags.grace + EXIT_TIMEOUT:
@@ -210,17 +209,15 @@ class Supervisor:
         else:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
-    def _on_death(self, notice: Object) -> bool:
-        """A task of an unknown type is left to another worker of its queue."""
+    def _on_death(self, notice: Object) -> None:
         dead = Attempt(notice)
         dead.handler, dead.token, dead.held = choose_handler(dead.claim, self._pool.shares) or "", os.urandom(8).hex(), False
-        if dead.handler:
-            self._waiting.appendleft(dead.notice(Failure(notice.get("reason", ""), True, None)))
-            self._start_waiting()
-        return bool(dead.handler)
+        self._waiting.appendleft(dead.notice(Failure(notice["reason"], True, None)))
+        self._start_waiting()
 
     def _start_waiting(self, overtake: bool = False) -> None:
         """It looks beyond a task that lacks a process only with `overtake`, or for the tasks of a shared process. That look is costly."""
+        self._deaths.has_room |= len(self._running) < self._concurrency
         for attempt in list(self._waiting):
             now, has_slot = monotonic(), len(self._running) < self._concurrency
             needs_no_slot = attempt.failure and self._pool.shares.get(attempt.handler)  # The thread that it is about may hang in one.
@@ -229,7 +226,7 @@ class Supervisor:
                 self._waiting.remove(attempt)
                 self._pool.is_behind |= has_slot
                 self._end(attempt, UNSTARTED)
-            elif (has_slot or needs_no_slot or attempt.is_death()) and (process := self._pool.take(attempt.handler, attempt.is_death())):
+            elif (has_slot or needs_no_slot) and (process := self._pool.take(attempt.handler)):
                 self._waiting.remove(attempt)
                 attempt.process, attempt.started = process, not process.shared
                 attempt.stop_at = min(now, attempt.came_at + _WAIT_MAX) + attempt.time_limit
@@ -303,7 +300,7 @@ class Supervisor:
             self._waiting.appendleft(teller.notice(failure))
         else:
             (teller.subject or teller).report_at = 0
-            if teller.is_death():
+            if failure.attempt is None:
                 self._deaths.told.set()
             if ending.get("cutOff"):
                 self._log_instead(teller, f"telling that to the application was cut off: {ending.get('reason', 'its process was killed')}")

@@ -195,7 +195,8 @@ class Job:
             raise invalid("a step cannot spawn with_completion: a later failure would discard the child, and the step would stay saved")
         if self._execution.workflow and not in_step:
             self._execution.workflow.check_active()
-        return (await self._execution.sender.send(waiter, [call.as_child(self, with_completion)]))[0]
+        child = call.as_child(self, with_completion) if self.token else call  # A dead task's hook has no claim to be a parent with.
+        return (await self._execution.sender.send(waiter, [child]))[0]
 
 
 class Application(Protocol):
