@@ -83,6 +83,10 @@ export class Handlers implements Runner {
     return this.#tasks.get(name) !== undefined;
   }
 
+  types(): string[] {
+    return this.#subscribers.size > 0 ? [] : [...this.#tasks.keys()].filter((name) => this.serves(name));
+  }
+
   async run(attempt: Attempt): Promise<Ending> {
     const { served, state, job } = this.#prepare(attempt);
     let ending: Ending;
@@ -161,15 +165,13 @@ export class Handlers implements Runner {
     if (this.lastFailureHooks.all.length > 0 && (ending.dead || (await this.#isLast(attempt)))) await this.#callHooks(attempt, job, error);
   }
 
-  async reportDeath({ reason, ...task }: Notice, isWorker: boolean): Promise<boolean> {
+  async reportDeath({ reason, ...task }: Notice, isWorker: boolean): Promise<void> {
     const attempt = new Attempt({ ...task, token: "", lease: 0 }, { isWorker, update() {} }, this.log);
-    const { served, job } = this.#prepare(attempt);
-    if (!served) return false;
+    const { job } = this.#prepare(attempt);
     attempt.lose(new ClaimLost(`task ${task.taskId} is dead`));
     const error = new TaskFailed(task.taskId, reason);
     this.log.error(`${describe(attempt.claim)} is dead`, error, { reason, ifAsked: !isWorker });
     await this.#callHooks(attempt, job, error);
-    return true;
   }
 
   async #callHooks(attempt: Attempt, job: Job, error: unknown): Promise<void> {

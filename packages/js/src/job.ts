@@ -108,7 +108,8 @@ export class Job {
 
   /** Sends a child. With `withCompletion`, the child exists only if this attempt succeeds. */
   async spawn<Result>(call: Call<Result>, options: SendOptions = {}): Promise<Run<Result>> {
-    const child = { ...call, options: mergeOptions(call.options, { ...options, parent: this }) };
+    const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
+    const child = { ...call, options: mergeOptions(call.options, { ...options, parent }) };
     const inStep = this.#state.workflow?.stepSuffix !== undefined;
     if (inStep && child.options.withCompletion) {
       throw invalid("a step cannot spawn withCompletion: a later failure would discard the child, and the step would stay saved");

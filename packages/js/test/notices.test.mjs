@@ -65,7 +65,7 @@ describe("a worker of a real cluster", { concurrency: 4, timeout: 120_000 }, () 
     const [first, second, tidy] = [giveUp, assert.fail, () => 1].map((handler, index) =>
       app.task(`t${index}`, { queue: "chain" }, handler),
     );
-    const sent = new Promise((resolve) => app.onLastFailure((job) => job.name === "t1" && resolve(tidy.send())));
+    const sent = new Promise((resolve) => app.onLastFailure((job) => job.name === "t1" && resolve(job.spawn(tidy.call()))));
     await second.send({}, { after: [await first.send()] });
     const worker = app.work();
     assert.equal(await (await sent).result(soon), 1);
@@ -138,11 +138,13 @@ describe("a worker of a scripted manager", { concurrency: 4, timeout: 120_000 },
     assert.deepEqual([logger.errors.length, logger.warnings], [1, []]);
   });
 
-  it("leaves a notice of an unknown type alone, and confirms one whose hook has thrown", async (t) => {
-    const { app, logger, confirmed } = await scripted(t, [notice("1", "other"), notice("2")]);
+  it("asks for its own types, and confirms a notice whose hook has thrown", async (t) => {
+    const { app, logger, asked, confirmed } = await scripted(t, [notice("1")]);
+    app.declare("elsewhere");
     app.onLastFailure((job) => job.save(1));
     app.work();
-    assert.deepEqual(await confirmed(3), [undefined, undefined, "2"]);
+    assert.deepEqual(await confirmed(2), [undefined, "1"]);
+    assert.deepEqual(asked[0].types, ["ship"]);
     assert.deepEqual(
       logger.errors.map(({ error }) => error.name),
       ["TaskFailed", "ClaimLost"],
@@ -154,7 +156,7 @@ describe("a worker of a scripted manager", { concurrency: 4, timeout: 120_000 },
     app.onLastFailure(() => worker.stop() && nextTurn());
     const worker = app.work();
     await worker.done;
-    assert.deepEqual(asked.slice(1), [{ queues: ["default"], done: "1", max: 0 }]);
+    assert.deepEqual(asked.slice(1), [{ queues: ["default"], types: ["ship"], done: "1", max: 0 }]);
   });
 
   it("lets the process end after the drain although a hook hangs", async (t) => {

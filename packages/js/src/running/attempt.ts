@@ -28,12 +28,14 @@ export interface Runner {
   readonly log: Log;
   readonly workerHooks: WorkerHooks;
   serves(name: string): boolean;
+  /** The types of the tasks that it runs. It is empty if a subscriber takes tasks of any type. */
+  types(): string[];
   /** Never throws. */
   run(attempt: Attempt): Promise<Ending>;
   /** Logs a failure, masks its reason, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */
   report(attempt: Attempt, ending: Ending, error: unknown): Promise<void>;
-  /** Logs the death and calls the hooks, unless the task has no handler here. It returns whether it did, and never throws. */
-  reportDeath(notice: Notice, isWorker: boolean): Promise<boolean>;
+  /** Logs the death and calls the hooks. It never throws. */
+  reportDeath(notice: Notice, isWorker: boolean): Promise<void>;
 }
 
 export class Attempt {

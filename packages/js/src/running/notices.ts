@@ -7,6 +7,7 @@ import type { Runner } from "./attempt.js";
 
 const INTERVAL_MS = 2000;
 const PATIENCE = 4;
+const TYPES_MAX = 1024;
 /** After 90 s, the cluster would hand the notice to another worker. */
 const HOOKS_MS = 60_000;
 
@@ -22,13 +23,15 @@ export class Notices {
     this.#running = true;
     while (!signal.aborted || done) {
       const [manager, max] = [cluster.current, signal.aborted ? 0 : undefined];
-      const request = { method: "POST", path: "/dead/notices", body: JSON.stringify({ queues, done, max }) } as const;
+      const served = handlers.types(); // Another application may share a queue.
+      const types = served.length > 0 && served.length <= TYPES_MAX ? served : undefined;
+      const request = { method: "POST", path: "/dead/notices", body: JSON.stringify({ queues, types, done, max }) } as const;
       const { value } = await cluster.tryOnce<{ notices?: Notice[] }>(request, PATIENCE, manager);
       if (value || max === 0) done = undefined;
       if (!value) cluster.leave(manager);
       const notice = now() < this.#deadline && value?.notices?.[0];
       if (!notice) await sleep(INTERVAL_MS, undefined, { signal, ref: false }).catch(() => {});
-      else if (await tell(notice, handlers)) done = notice.taskId;
+      else done = await tell(notice, handlers).then(() => notice.taskId);
     }
     this.#running = false;
   }
@@ -45,11 +48,11 @@ export class Notices {
   }
 }
 
-function tell(notice: Notice, handlers: Runner): Promise<boolean> {
+function tell(notice: Notice, handlers: Runner): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(() => {
       handlers.log.warn(`the hooks of onLastFailure for ${describe(notice)} have not ended in ${HOOKS_MS / 1000} s`);
-      resolve(true);
+      resolve();
     }, HOOKS_MS).unref();
     void handlers
       .reportDeath(notice, true)
