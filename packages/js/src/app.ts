@@ -1,6 +1,6 @@
 // An app: the tasks that a program knows, and its way to a cluster.
 
-import { type Handler, Handlers, type Hook, through } from "./handlers.js";
+import { type Handler, Handlers, type Hook, type QueueSettings, through } from "./handlers.js";
 import { currentJob, type Job } from "./job.js";
 import { Hooks } from "./running/hooks.js";
 import { Log, type LogOptions } from "./running/log.js";
@@ -56,7 +56,7 @@ export class App {
       send: (calls) => this.#send(calls, false),
       outcome: (id) => this.#broker.info(id, 0),
       maxTasks: (queue) => this.#broker.maxTasks(queue),
-      queueAttempts: (queue) => this.#queueAttempts(queue),
+      queueSettings: (queue) => this.#queueSettings(queue).catch(() => undefined),
       warn: log.warn,
     });
     this.name = options.name;
@@ -190,9 +190,9 @@ export class App {
     return task;
   }
 
-  async #queueAttempts(queue: string): Promise<number> {
+  async #queueSettings(queue: string): Promise<QueueSettings> {
     const request = { method: "GET", path: `/queues/${segment(queue)}` } as const;
-    return (await this.#broker.cluster.ask<{ settings: { maxAttempts: number } }>(request, { timeout: 5 })).settings.maxAttempts;
+    return (await this.#broker.cluster.ask<{ settings: QueueSettings }>(request, { timeout: 5 })).settings;
   }
 
   readonly #sendOne = async <Result>(call: Call<Result>) => (await this.#send([call], false))[0] as Run<Result>;

@@ -24,8 +24,9 @@ const DEFAULT_ATTEMPTS = 5;
 export type Handler<Input, Result> = (input: Input, job: Job) => Result | PromiseLike<Result>;
 /** A hook must call `next` once. What `next` returns is passed on, whatever the hook returns. */
 export type Hook<Subject, Value> = (subject: Subject, next: () => Promise<Value>) => unknown;
-/** `queueAttempts` asks for the setting of a queue, for daemons that do not put it into a claim. */
-type AppAccess = Client & { queueAttempts(queue: string): Promise<number> };
+/** `queueSettings` asks for what a claim does not tell. It returns nothing if the cluster does not answer. */
+type AppAccess = Client & { queueSettings(queue: string): Promise<QueueSettings | undefined> };
+export type QueueSettings = { maxAttempts: number; onUncertain: string };
 type Definition = { name: string; queue: string; keepsResult: boolean; schema?: Schema };
 type Served = Definition & { handler: Handler<never, unknown> };
 
@@ -162,7 +163,9 @@ export class Handlers implements Runner {
     ending.reason = this.log.mask((!isOpen && ending.withheld) || ending.reason).slice(0, ERROR_LENGTH_MAX);
     delete ending.withheld;
     attempt.host.decide?.(attempt, ending);
-    if (this.lastFailureHooks.all.length > 0 && (ending.dead || (await this.#isLast(attempt)))) await this.#callHooks(attempt, job, error);
+    if (this.lastFailureHooks.all.length === 0 || !(ending.dead || (await this.#isLast(attempt)))) return;
+    const isHeld = ending.cutOff && (await this.#client.queueSettings(attempt.claim.queue))?.onUncertain === "hold";
+    if (!isHeld) await this.#callHooks(attempt, job, error);
   }
 
   async reportDeath({ reason, ...task }: Notice, isWorker: boolean): Promise<void> {
@@ -193,7 +196,7 @@ export class Handlers implements Runner {
 
   async #isLast({ claim, counts: { failures, expiries = 0 } }: Attempt): Promise<boolean> {
     const known = claim.attemptLimit ?? claim.maxAttempts ?? claim.maxTotalAttempts;
-    const limit = known ?? (await this.#client.queueAttempts(claim.queue).catch(() => DEFAULT_ATTEMPTS));
+    const limit = known ?? (await this.#client.queueSettings(claim.queue))?.maxAttempts ?? DEFAULT_ATTEMPTS;
     return failures + 1 >= limit || failures + expiries + 1 >= (claim.maxTotalAttempts ?? Infinity);
   }
 

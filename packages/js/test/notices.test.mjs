@@ -51,6 +51,18 @@ describe("a worker of a real cluster", { concurrency: 4, timeout: 120_000 }, () 
     assert.deepEqual(logger.errors, [{ message: `baton: task ${run.id} (fatal) is dead: ${reason}`, error }]);
   });
 
+  it("tells of a last attempt that its queue holds only when an operator kills the task", async (t) => {
+    const { app, seen, told } = setUp(t, cluster.url);
+    const ask = (method, path, body) => fetch(`${cluster.url}/api/v1${path}`, { method, body: JSON.stringify(body) });
+    await ask("PATCH", "/queues/holding", { onUncertain: "hold" });
+    const run = await app.task("book", { queue: "holding", attempts: 1, timeout: 0.5 }, (_, job) => once(job.signal, "abort")).send();
+    app.work();
+    while ((await run.info()).state !== "held") await nextTurn();
+    assert.equal(seen.length, 0);
+    await ask("POST", `/tasks/${run.id}/kill`, { reason: "it has not booked" });
+    assert.equal((await told(1))[0].error.reason, "it has not booked");
+  });
+
   it("tells of a total timeout that passes during a backoff", async (t) => {
     const { app, logger, told } = setUp(t, cluster.url);
     const task = app.task("late", { queue: "late", totalTimeout: 3, backoff: "1h" }, () => assert.fail("no"));

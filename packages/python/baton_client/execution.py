@@ -7,6 +7,7 @@ from collections.abc import Callable, Coroutine
 from contextlib import AbstractContextManager, suppress
 from types import TracebackType
 from typing import Any
+from urllib.parse import quote
 
 from .errors import BatonError
 from .running.claim import Claim, Frame, Operation
@@ -55,7 +56,14 @@ class WorkerExecution(Execution):
             error.__traceback__ = _traceback_of(failure.stop["frames"])
             if failure.stop["reason"]:
                 error.add_note(failure.stop["reason"].rstrip())
-        self.tell_error(handler or Handler(lambda claim: None, self.claim.queue, False, False), error, failure.attempt, failure.is_last)
+        is_last = failure.is_last and not (failure.is_cut_off and self._app.last_failure_hooks and self._queue_holds())
+        self.tell_error(handler or Handler(lambda claim: None, self.claim.queue, False, False), error, failure.attempt, is_last)
+
+    def _queue_holds(self) -> bool:
+        """Tells whether an attempt that was cut off leaves its task to an operator, instead of making it dead."""
+        with suppress(BatonError):
+            return bool(self.sender.backend.read(f"/queues/{quote(self.claim.queue, safe='')}")["settings"]["onUncertain"] == "hold")
+        return False
 
     def _is_interruption_old(self) -> bool:
         """A claim only counts the interruptions. If the claim before it has ended in good order, they were logged then."""

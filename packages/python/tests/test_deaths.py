@@ -5,6 +5,7 @@ import http.client
 import http.server
 import json
 import threading
+import urllib.request
 
 import pytest
 
@@ -59,6 +60,10 @@ def send_doomed(program, name="hold", **arguments):
     """The task becomes dead without an attempt, because the task before it does. No worker knows the type of that one."""
     first = program.send("unknown", queue="unserved", wait_timeout=0.1)
     return program.send(name, arguments, after=[first])
+
+
+def ask(url, method, path, body):
+    urllib.request.urlopen(urllib.request.Request(f"{url}/api/v1{path}", json.dumps(body).encode(), method=method)).close()
 
 
 def logged_deaths(program):
@@ -251,3 +256,17 @@ def test_a_worker_says_nothing_about_a_cluster_without_the_route(program, proxy,
     program.send("pid").wait(PATIENCE)
     stop(worker)
     assert "WARNING" not in output() and "ERROR" not in output()
+
+
+def test_a_last_attempt_that_its_queue_holds_calls_the_hook_only_when_an_operator_kills_the_task(program, proxy, cluster_url):
+    program.write(TRACKER, TASKS, "    task(name='crash')(lambda: os._exit(3))\n")
+    run = program.send("crash", attempts=1)
+    ask(cluster_url, "PATCH", f"/queues/{run.info()['queue']}", {"onUncertain": "hold"})
+    worker = program.work()
+    wait_for(lambda: run.info()["state"] == "held")
+    stop(worker)
+    assert program.notes("error") and not program.notes("last")
+    program.work()
+    ask(cluster_url, "POST", f"/tasks/{run.id}/kill", {"reason": "it has not booked"})
+    wait_for(proxy.confirmed)
+    assert [note[-1] for note in program.notes("last")] == ["it has not booked"]

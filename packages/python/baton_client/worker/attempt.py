@@ -107,7 +107,7 @@ class Attempt:
         elif ending.get("delay") is None and not ending.get("dead") and self.defaults.keys() >= {"backoffMin", "backoffMax"}:
             ending["delay"] = min(self.defaults["backoffMin"] * 2**self._failures, self.defaults["backoffMax"])
         is_last = is_last_failure(self.claim, ending, self._failures, self._expiries)
-        failure = Failure(ending["reason"], is_last, self.claim.attempt, self.stop_report)
+        failure = Failure(ending["reason"], is_last, self.claim.attempt, self.stop_report, ending.get("cutOff", False))
         if is_last and self.has_failure_hooks:
             self.report_at, self._heartbeat_at = min(monotonic() + NOTICE_TIMEOUT, self.held_until()), 0
         if runner_tells:

@@ -42,6 +42,7 @@ class Failure(NamedTuple):
     is_last: bool
     attempt: int | None  # None if no attempt has failed, and the cluster has made the task dead.
     stop: Operation | None = None  # The report of a handler that was stopped.
+    is_cut_off: bool = False
 
 
 class Assign(NamedTuple):
