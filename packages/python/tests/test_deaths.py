@@ -34,14 +34,16 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     """Records the requests for notices, and has the cluster answer them at the path `route`."""
 
     def do_POST(self):
-        body, path = self.rfile.read(int(self.headers["Content-Length"])), self.path
+        body, path = self.rfile.read(int(self.headers["Content-Length"] or 0)), self.path
         if path.endswith("/dead/notices"):
             self.server.asked.append(json.loads(body))
             path = path.replace("/dead/notices", self.server.route)
         with contextlib.suppress(OSError), contextlib.closing(http.client.HTTPConnection(self.server.upstream)) as cluster:
-            cluster.request("POST", path, body)
+            cluster.request(self.command, path, body)
             response = cluster.getresponse()
             self.wfile.write(b"HTTP/1.0 %d Status\r\n\r\n%b" % (response.status, response.read()))
+
+    do_GET = do_POST
 
 
 @pytest.fixture
