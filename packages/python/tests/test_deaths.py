@@ -9,6 +9,8 @@ import urllib.request
 
 import pytest
 
+from baton_client.running.handler import subscription_name
+from baton_client.worker.deaths import wishes_of
 from programs import TRACKER, fails, stop
 from support import PATIENCE, wait_for
 
@@ -128,6 +130,24 @@ def test_a_busy_worker_tells_of_a_death_when_a_slot_is_free_and_starts_no_extra_
     run.wait(PATIENCE)
     assert wait_for(proxy.confirmed) == [doomed.id]
     assert len(program.notes("started")) == 1
+
+
+def test_a_worker_that_has_just_become_busy_leaves_a_death_to_an_idle_one(program, proxy):
+    program.write(TASKS)
+    program.work()
+    wait_for(lambda: proxy.asked)
+    program.send("hold")
+    program.await_notes("holding")
+    fails(doomed := send_doomed(program), None)
+    fails(program.send("pid", queue="unserved", wait_timeout=3), None)  # By now, the busy worker's next request is overdue.
+    program.work()
+    assert wait_for(proxy.confirmed) == [doomed.id]
+
+
+def test_a_subscription_makes_a_worker_ask_for_all_types_of_its_queue_alone():
+    handlers = ["welcome", subscription_name("orders", "billing")]
+    assert wishes_of(handlers, ["default", "billing"]) == [{"queues": ["default"], "types": handlers}, {"queues": ["billing"]}]
+    assert wishes_of([f"{number:070}" for number in range(950)], ["default"]) == [{"queues": ["default"]}]
 
 
 def test_tasks_take_turns_with_slow_hooks(program):

@@ -7,7 +7,7 @@ import json
 import math
 import re
 from asyncio import CancelledError
-from collections.abc import Callable, Collection, Container
+from collections.abc import Callable, Container
 from contextlib import suppress
 from types import AsyncGeneratorType, GeneratorType
 from typing import Any, NamedTuple
@@ -32,12 +32,6 @@ def choose_handler(claim: Claim, names: Container[str]) -> str | None:
     if event and (name := subscription_name(event["topic"], claim.queue)) in names:
         return name
     return claim.task_type if claim.task_type in names else None
-
-
-def types_served(names: Collection[str], queues: list[str]) -> list[str]:
-    """Returns no types if one of the handlers is that of a subscription, because the task of an event may have any type."""
-    suffixes = tuple(subscription_name("", queue) for queue in queues)
-    return [] if any(name.endswith(suffixes) for name in names) else list(names)
 
 
 def arguments_of(claim: Claim) -> Object:

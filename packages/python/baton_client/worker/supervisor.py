@@ -13,13 +13,13 @@ from time import monotonic
 
 from ..errors import invalid
 from ..running.claim import Claim, Operation
-from ..running.handler import choose_handler, types_served
+from ..running.handler import choose_handler
 from ..sending.schedules import create_missing
 from ..transport.cluster import ANSWER_TIMEOUT, Cluster
 from ..values import Object, logger
 from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, NOTICE_TIMEOUT, Attempt, Log
-from .deaths import Deaths
+from .deaths import Deaths, wishes_of
 from .health import serve_health
 from .messages import INTERRUPTED, Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import RunnerPool
@@ -118,7 +118,7 @@ class Supervisor:
         # With a Cluster of its own, its retries do not move the session to another manager.
         creating = asyncio.create_task(create_missing(Cluster(cluster.settings, ANSWER_TIMEOUT), app.schedules))
         requests, failure = asyncio.create_task(self._session.run()), ""
-        deaths = asyncio.create_task(self._deaths.run(cluster, queues, types_served(app.handlers, queues)))
+        deaths = asyncio.create_task(self._deaths.run(cluster, wishes_of(app.handlers, queues)))
         while not requests.done() or (not requests.exception()
                                       and (self._running or not (self._pool.failure if self._waiting else deaths.done()))):
             if monotonic() > self._drain_until + self._flags.grace + EXIT_TIMEOUT:
@@ -144,7 +144,7 @@ class Supervisor:
             return
         drain = 0 if self._stopping else self._flags.drain
         self._stopping, self._drain_until = True, min(self._drain_until, monotonic() + drain)
-        self._deaths.stopping.set()
+        self._deaths.stop()
         logger.info("stopping: %d running tasks have %g s to finish", len(self._running), drain)
 
     def _free_slots(self) -> int:
@@ -209,24 +209,27 @@ class Supervisor:
         else:
             self._end(attempt, unknown_type_ending(attempt.claim, time.time(), attempt.log))
 
-    def _on_death(self, notice: Object) -> None:
-        dead = Attempt(notice)
-        dead.handler, dead.token, dead.held = choose_handler(dead.claim, self._pool.shares) or "", os.urandom(8).hex(), False
-        self._waiting.appendleft(dead.notice(Failure(notice["reason"], True, None)))
+    def _on_death(self, notice: Object | None) -> None:
+        if notice:
+            dead = Attempt(notice)
+            dead.handler, dead.token, dead.held = choose_handler(dead.claim, self._pool.shares) or "", os.urandom(8).hex(), False
+            self._waiting.appendleft(dead.notice(Failure(notice["reason"], True, None)))
         self._start_waiting()
 
     def _start_waiting(self, overtake: bool = False) -> None:
         """It looks beyond a task that lacks a process only with `overtake`, or for the tasks of a shared process. That look is costly."""
-        self._deaths.has_room |= len(self._running) < self._concurrency
+        if self._deaths.wants_slot and len(self._running) < self._concurrency:
+            self._deaths.has_slot.set()
         for attempt in list(self._waiting):
             now, has_slot = monotonic(), len(self._running) < self._concurrency
+            may_start = len(self._running) + self._deaths.wants_slot < self._concurrency
             needs_no_slot = attempt.failure and self._pool.shares.get(attempt.handler)  # The thread that it is about may hang in one.
             patience = max(_WAIT_MAX, min(attempt.time_limit * _START_WAIT_SHARE, _START_WAIT_MAX) if has_slot else 0)
             if not attempt.failure and (self._stopping or not attempt.held or now > attempt.came_at + patience):
                 self._waiting.remove(attempt)
                 self._pool.is_behind |= has_slot
                 self._end(attempt, UNSTARTED)
-            elif (has_slot or needs_no_slot) and (process := self._pool.take(attempt.handler)):
+            elif (may_start or needs_no_slot) and (process := self._pool.take(attempt.handler)):
                 self._waiting.remove(attempt)
                 attempt.process, attempt.started = process, not process.shared
                 attempt.stop_at = min(now, attempt.came_at + _WAIT_MAX) + attempt.time_limit
