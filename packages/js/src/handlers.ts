@@ -84,8 +84,9 @@ export class Handlers implements Runner {
     return this.#tasks.get(name) !== undefined;
   }
 
-  types(): string[] {
-    return this.#subscribers.size > 0 ? [] : [...this.#tasks.keys()].filter((name) => this.serves(name));
+  offer(): { types: string[]; subscribed: string[] } {
+    const types = [...this.#tasks.keys()].filter((name) => this.serves(name));
+    return { types, subscribed: [...this.#subscribers.values()].map(({ queue }) => queue) };
   }
 
   async run(attempt: Attempt): Promise<Ending> {

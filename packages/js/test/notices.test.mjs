@@ -163,6 +163,14 @@ describe("a worker of a scripted manager", { concurrency: 4, timeout: 120_000 },
     );
   });
 
+  it("asks for all types only in the queue of a subscription", async (t) => {
+    const { app, asked, confirmed } = await scripted(t, []);
+    app.topic("orders").on({ queue: "billing" }, () => {});
+    app.work();
+    await confirmed(2);
+    assert.deepEqual(asked.slice(0, 2), [{ queues: ["default"], types: ["ship"] }, { queues: ["billing"] }]);
+  });
+
   it("finishes and confirms its notice when it stops, and asks for no other", async (t) => {
     const { app, asked } = await scripted(t, [notice("1")]);
     app.onLastFailure(() => worker.stop() && nextTurn());

@@ -28,8 +28,8 @@ export interface Runner {
   readonly log: Log;
   readonly workerHooks: WorkerHooks;
   serves(name: string): boolean;
-  /** The types of the tasks that it runs. It is empty if a subscriber takes tasks of any type. */
-  types(): string[];
+  /** The types of the tasks that it runs, and the queues of its subscribers, whose tasks can have any type. */
+  offer(): { types: string[]; subscribed: string[] };
   /** Never throws. */
   run(attempt: Attempt): Promise<Ending>;
   /** Logs a failure, masks its reason, and calls the hooks if it is the task's last. It does so once for an attempt, and never throws. */

@@ -8,6 +8,7 @@ import type { Runner } from "./attempt.js";
 const INTERVAL_MS = 2000;
 const PATIENCE = 4;
 const TYPES_MAX = 1024;
+const TYPES_BYTES_MAX = 40_000;
 /** After 90 s, the cluster would hand the notice to another worker. */
 const HOOKS_MS = 60_000;
 
@@ -20,17 +21,19 @@ export class Notices {
   async run(cluster: Cluster, queues: readonly string[], handlers: Runner): Promise<void> {
     const { signal } = this.#stopping;
     let done: string | undefined;
+    let turn = 0;
     this.#running = true;
     while (!signal.aborted || done) {
       const [manager, max] = [cluster.current, signal.aborted ? 0 : undefined];
-      const served = handlers.types(); // Another application may share a queue.
-      const types = served.length > 0 && served.length <= TYPES_MAX ? served : undefined;
-      const request = { method: "POST", path: "/dead/notices", body: JSON.stringify({ queues, types, done, max }) } as const;
+      const wishes = wishesOf(queues, handlers);
+      const body = JSON.stringify({ ...wishes[turn % wishes.length], done, max });
+      const request = { method: "POST", path: "/dead/notices", body } as const;
       const { value } = await cluster.tryOnce<{ notices?: Notice[] }>(request, PATIENCE, manager);
       if (value || max === 0) done = undefined;
       if (!value) cluster.leave(manager);
       const notice = now() < this.#deadline && value?.notices?.[0];
-      if (!notice) await sleep(INTERVAL_MS, undefined, { signal, ref: false }).catch(() => {});
+      if (!notice) turn++;
+      if (!notice) await sleep(INTERVAL_MS / wishes.length, undefined, { signal, ref: false }).catch(() => {});
       else done = await tell(notice, handlers).then(() => notice.taskId);
     }
     this.#running = false;
@@ -46,6 +49,14 @@ export class Notices {
     this.stop(Infinity);
     while (this.#running && now() < this.#deadline) await sleep(5);
   }
+}
+
+/** Another application may share a queue, so a worker names its types where it can. */
+function wishesOf(queues: readonly string[], handlers: Runner): object[] {
+  const { types, subscribed } = handlers.offer();
+  const fits = types.length > 0 && types.length <= TYPES_MAX && Buffer.byteLength(types.join()) <= TYPES_BYTES_MAX;
+  const typed = { queues: queues.filter((queue) => !subscribed.includes(queue)), types: fits ? types : undefined };
+  return [typed, { queues: queues.filter((queue) => subscribed.includes(queue)) }].filter((wish) => wish.queues.length > 0);
 }
 
 function tell(notice: Notice, handlers: Runner): Promise<void> {
