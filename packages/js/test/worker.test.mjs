@@ -110,7 +110,7 @@ describe("a worker", { concurrency: 4, timeout: 180_000 }, () => {
   for (const [index, [kind, setup, options]] of [
     ["a stream's wrapper buffers them", "process.stderr.write = process.stderr.write.bind(process.stderr); process.stderr.cork();"],
     ["the stream is that of pm2's cluster mode", "process.stderr.write = (data) => process.emit('sent', { type: 'log:err', data });"],
-    ["a test has silenced the console's errors", "(await import('node:test')).mock.method(console, 'error', () => {});"],
+    ["a test has silenced the console's errors", "console.error = Object.assign(() => {}, { mock: { calls: [] } });"],
     ["a wrapper of the console passes them on", "const { error } = console; console.error = (...values) => error(...values);"],
     [
       "a stream's wrapper diverts them, and the app has a mask",

@@ -20,6 +20,7 @@ export const hasWrappedStream = () => (isWrapped(process.stdout) || isWrapped(pr
 /** `#printFunc` and `callConsole` belong to Deno's console. A function that an application has bound looks native, but has another name. */
 export function isOriginal(method: Method): boolean {
   const print = console[method];
+  if (Reflect.get(print, "mock")) return true; // A test that silences the console does not mean to mask.
   const isNative = /\{\s*\[native code\]\s*\}$|this\.#printFunc/.test(String(print));
   return copiers.get(print) ?? (isNative && /^(\w+|bound callConsole)$/.test(print.name));
 }

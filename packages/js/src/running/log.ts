@@ -73,8 +73,7 @@ export class Log {
     const message = oneLine(reason ? `${text}: ${brief}` : text);
     const write = () => this.#write((logger) => Reflect.apply(logger.error, logger, argumentsFor(logger, text, message, thrown, trace)));
     const isConsole = (this.#given ?? console) === console;
-    const isMocked = "mock" in console.error; // A test that silences the console does not mean to mask.
-    if (isConsole && !this.#mask && !isMocked && (!isOriginal("error") || hasWrappedStream())) {
+    if (isConsole && !this.#mask && (!isOriginal("error") || hasWrappedStream())) {
       const output = outputOf(write);
       return output.includes(message) && output.includes(stripVTControlCharacters(trace));
     }
