@@ -23,7 +23,7 @@ class DeathNotices {
   static constexpr Millis kLeaseDefault = std::chrono::seconds(90);
   // A notice is then dropped, because it may be what crashes the workers.
   static constexpr int kOffersMax = 10;
-  // A request looks at so many notices of a queue, so no more of them are with workers at once.
+  // A request looks at so many notices of a queue, which bounds its cost.
   static constexpr std::size_t kOpenMax = 256;
 
   // The referenced objects must outlive this one.
