@@ -12,8 +12,8 @@ from baton_client.worker.messages import HandlerInfo, Ready, Up
 from baton_client.worker.process import Process
 
 SLOTS, TICK = 32, 0.05
-FLAGS = Namespace(concurrency=SLOTS, prefetch=0, grace=0, threads=False, single_process=False, queue=[], max_tasks_per_child=None,
-                  max_memory_per_child=None)
+FLAGS = Namespace(concurrency=SLOTS, prefetch=0, grace=0, lease=None, threads=False, single_process=False, queue=[],
+                  max_tasks_per_child=None, max_memory_per_child=None)
 
 
 class Instant(Process):
