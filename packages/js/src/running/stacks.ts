@@ -19,7 +19,7 @@ export function labelOf(thrown: unknown): string {
   return (isShort(error.name) ? error.name : "Error") + codes.join("");
 }
 
-/** A stack begins with a message, whose lines may look like frames. If the error no longer has that message, no line is trusted. */
+/** A stack begins with a message, whose lines may look like frames. If that message differs from the error's, no line is trusted. */
 export function framesOf(thrown: unknown): string {
   const { stack, message = "" } = Object(thrown);
   const isInMessage = (line: string) => String(message).includes(line);
