@@ -135,6 +135,8 @@ class Rig {
   // Writes keys and deletes every other one, so that there is something to compact.
   void fill() {
     for (int i = 0; i < kKeys; ++i) REQUIRE(put(key_of(i)).ok());
+    // No key is in this range, so it only waits for the flushes, which compact_and() must not count.
+    store_->compact("a", "b");
     KvBatch batch;
     for (int i = 0; i < kKeys; i += 2) batch.remove(key_of(i));
     REQUIRE(store_->write(batch).ok());
