@@ -192,6 +192,7 @@ void RaftGroup::compact(Lsn index, std::uint32_t chain, bool cut_all, KvBatch ch
 void RaftGroup::become_leader() {
   store_->set_doubtful(false);
   trusts_tail_ = false;
+  has_just_started_ = false;
   leader_.id = {};
   const auto send_to = [this](MemberId to, v1::RaftMessage message,
                               std::span<const BatchPtr> batches) {

@@ -234,7 +234,7 @@ class RaftGroup final : private RaftMesh::Group {
   bool waits_;
   bool trusts_tail_;
   bool has_room_ = true;
-  bool has_just_started_ = true;  // It has neither heard a leader nor called an early election.
+  bool has_just_started_ = true;  // It has not led, heard a leader or called an early election.
   bool failed_ = false;
   bool notify_posted_ = false;
   Lsn commit_;  // never falls, and never exceeds the last entry

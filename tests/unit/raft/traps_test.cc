@@ -180,6 +180,25 @@ TEST_CASE(
   CHECK(w.c.group().term() == before.next());
 }
 
+TEST_CASE("a member that has led since its start does not campaign against its transferee") {
+  RaftWorld w({.seed = static_cast<std::uint64_t>(GENERATE(range(1, 6)))});
+  // Without c, no early election is called, and the winner never hears another leader.
+  for (RaftMachine* machine : {&w.a, &w.b, &w.c}) w.kill(*machine);
+  for (RaftMachine* machine : {&w.a, &w.b}) w.start(*machine);
+  RaftMachine& first = w.await_leader();
+  RaftMachine& next = &first == &w.a ? w.b : w.a;
+  w.commit("settled");
+  w.change(RaftWorld::removal_of(w.c.id));
+  const Term term = first.group().term();
+  first.process->commits.job_time = next.process->commits.job_time = 80ms;
+
+  first.group().leadership().transfer_to(next.id);
+  w.run_for(5s);
+
+  CHECK(next.leads());
+  CHECK(next.group().term() == term.next());
+}
+
 TEST_CASE("a leader takes entries again if its transferee does not answer") {
   RaftWorld w;
   w.cut_power(w.c);
