@@ -159,7 +159,7 @@ REAL_DAEMONS = [
     integration("copies/basics", 4, "Three copies: commands, failover, loss and growth.",
                 "copies -copies/degraded -copies/disks -copies/links -copies/sickness -copies/scripts", CORE, OLD_RELEASES),
     integration("moves/cases", 2, "Drains, repairs and balance.", "moves -moves/scripts", CORE, OLD_RELEASES),
-    integration("backup", 3, "Backups and restores.", "backup", f"{CORE} backup"),
+    integration("backup", 3, "Backups and restores.", "backup", f"{CORE} backup", OLD_RELEASES),
     integration("security", 7, "TLS, users and rights.", "security", f"{CORE} gateway", LOAD, OLD_RELEASES),
     integration("topics", 5, "Topics and subscriptions.", "topics", CORE, OLD_RELEASES),
     integration("schedules", 4, "Schedules and time zones.", "schedules", "center common"),
