@@ -58,5 +58,6 @@ def test_a_refusal_names_a_backlog_and_then_the_files_of_another_program(cluster
 
     cluster.baton("queue", "purge", "reports", "--yes")
     await_condition(lambda: room_of(SimpleNamespace(data=disk)) < BALLAST + ROOM, 60, "the room is given back")
-    (disk / "film").write_bytes(bytes(shutil.disk_usage(disk).free - 30 * MIB))
+    # Even if the manager frees all that it still has, the free space stays below its floor of 64 MiB.
+    (disk / "film").write_bytes(bytes(shutil.disk_usage(disk).free - 20 * MIB))
     await_refusal(manager, "the room is taken by other programs' files (3")
