@@ -91,13 +91,23 @@ class CopyPlanner {
     return {};
   }
 
+  // A move can end without its source, unless that leads or the other voters have no majority.
+  [[nodiscard]] bool is_spare_source(const ShardState& shard, const std::string& manager) const {
+    return shard.shard.group.count(&Copy::voter) > 2 &&
+           std::ranges::any_of(shard.copies, [&](const CopyState& state) {
+             return !state.copy.wanted && state.copy.store != shard.leader &&
+                    holder_of(holders_, state.copy.store).name == manager;
+           });
+  }
+
   // A move that waits for a manager does not count, so that it holds up no other. One that only waits for an
   // election or a restart does.
   [[nodiscard]] bool is_moving(const ShardState& shard) const {
-    const auto holds_up = [this](const CopyState& state) {
+    const auto is_needed = [&](const std::string& name) { return !is_spare_source(shard, name); };
+    const auto holds_up = [&](const CopyState& state) {
       const Holder& holder = holder_of(holders_, state.copy.store);
       const bool is_away = holder.removed || holder.down_for >= kRestartTakes ||
-                           !state.health.cannot_reach().empty();
+                           std::ranges::any_of(state.health.cannot_reach(), is_needed);
       const bool takes_nothing = holder.health.disk_full() && state.state != v1::CENTER_UP;
       return state.copy.wanted &&
              (is_away || takes_nothing || (!state.copy.voter && holder.draining));

@@ -199,6 +199,20 @@ TEST_CASE(
   CHECK(cluster.plan().empty());
 }
 
+TEST_CASE("a move that only misses a source which it does not need still holds up the next") {
+  Cluster cluster("abcde");
+  cluster.rules.has_moves = true;
+  cluster.begin_move(cluster.add("abc"), 'c', 'd');
+  cluster.add("ace");
+  cluster.holders[store('c')].draining = true;
+  v1::Health& of_target = cluster.holders[store('d')].health;
+
+  of_target.add_cannot_reach("c");
+  CHECK(cluster.next_move().empty());
+  of_target.add_cannot_reach("a");
+  CHECK(cluster.next_move().starts_with("drain c>"));
+}
+
 TEST_CASE("no copy is placed while a shard is recovered, or unknown after a restore") {
   Cluster cluster("abc");
   cluster.add("ab").group.recovers_from = 1;
