@@ -79,7 +79,7 @@ void SimFaults::stop() {
   stopped_ = true;
   world_.trace("everything heals");
   world_.network.heal();
-  for (const auto& copy : copies_) copy->shut_down();
+  for (const auto& copy : copies_) end_copy(*copy);
   for (SimDaemon* daemon : daemons_) daemon->heal();
   for (SimClient* client : clients_) client->come_back();
 }
@@ -229,8 +229,22 @@ void SimFaults::copy() {
   twin.when_logged("registered", doubt);
   manager.when_logged("registration refused", doubt);
   manager.when_logged("shard sealed", doubt);
+  twin.when_logged("leading shard",
+                   [this, &twin, &manager](const auto&) { heirs_[&twin] = &manager; });
   twin.start();
-  world_.scheduler.after(length, [&twin] { twin.shut_down(); });
+  world_.scheduler.after(length, [this, &twin] { end_copy(twin); });
+}
+
+// If a shard has moved to the twin, its directory may have the only copy. The operator then keeps that one.
+void SimFaults::end_copy(SimDaemon& twin) {
+  twin.shut_down();
+  const auto heir = heirs_.extract(&twin);
+  if (!heir) return;
+  SimDaemon& original = *heir.mapped();
+  world_.trace(original.host() + " gets the directory of " + twin.host());
+  original.shut_down();
+  original.set_disk(twin.copy_of_disk());
+  if (!stopped_) original.start();
 }
 
 void SimFaults::damage() { any_manager().damage_payload(some_time(3s)); }

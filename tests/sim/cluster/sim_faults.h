@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -54,6 +55,7 @@ class SimFaults {
  private:
   void plan_next();
   void inject_one();
+  void end_copy(SimDaemon& twin);
 
   void kill_process();
   void power_cut();
@@ -135,6 +137,7 @@ class SimFaults {
   Random random_;
   std::uint64_t weights_;  // The sum of all weights, including `quiet`.
   std::vector<std::unique_ptr<SimDaemon>> copies_;
+  std::map<SimDaemon*, SimDaemon*> heirs_;  // The original of each twin that has led a shard.
   SimTime one_lost_until_{0};
   bool stopped_ = false;
 };
