@@ -77,6 +77,7 @@ void RestoreCheck::on_task(const client::Claim& claim) {
   const client::Delivery& delivery = claim.delivery();
   if (delivery.token <= last_token_) fail(delivery.task, "has a token of the old cluster");
   if (delivery.payload == kNewTask) open_.erase(kNewTask);
+  delivered_.insert(content_of(delivery.payload));
   if (const auto known = tasks_.find(delivery.task); known != tasks_.end()) {
     OldTask& old = known->second;
     if (old.acked) fail(delivery.task, "was completed before the backup, and runs again");
@@ -97,7 +98,10 @@ void RestoreCheck::look_at(TaskId task) {
         // The ledger keeps no row for a finished task, so a lost task looks finished.
         if (state == kDone && !old.ran_again && !old.may_be_done)
           return fail(task, "is done without an ack");
-        const bool is_later = !old.promised && info.status().code() == ErrorCode::kNotFound;
+        // A task that was sent to two managers during the backup may now have the other of its two ids.
+        const bool has_twin = state == kVoid && delivered_.contains(old.content);
+        const bool is_later =
+            !old.promised && (has_twin || info.status().code() == ErrorCode::kNotFound);
         if (state != kDone && !is_later && (state != kDead || old.acked))
           return void(loop().call_after(1s, [this, task] { look_at(task); }));
         open_.erase("task " + to_string(task));

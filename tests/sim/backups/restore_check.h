@@ -59,6 +59,7 @@ class RestoreCheck final : public SimClient {
   Token last_token_;                                     // of the old cluster
   std::map<std::string, std::set<std::uint64_t>> read_;  // offsets, by topic
   std::set<std::string> open_;
+  std::set<std::uint64_t> delivered_;  // The contents of the tasks that have run since the restore.
   std::unique_ptr<client::Consumer> consumer_;
   std::unique_ptr<client::Producer> producer_;
   std::unique_ptr<client::Topics> topics_;
