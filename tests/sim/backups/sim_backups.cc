@@ -62,6 +62,7 @@ void SimBackups::begin() {
   // A slow backup meets more faults, and more garbage.
   if (!world_.healed && random_.one_in(2))
     options.rate = 20'000 + 10 * world_.plan.payload_bytes_max;
+  rate_ = options.rate;
   options.lease = one_of<Duration>(random_, {3s, 10s});
   world_.trace("backup " + options.directory + " begins, since '" + options.since + "'");
   life_ = std::make_unique<SimLife>(world_, kBackupHost, clock_);
@@ -124,6 +125,10 @@ void SimBackups::end_process(bool power_cut) {
 
 void SimBackups::await_end() {
   if (run_until_([this] { return !life_; }, kBackupLimit)) return;
+  // A backup that the simulation has slowed down also gets the time that its size needs at that rate.
+  if (rate_ > 0 && run_until_([this] { return !life_; },
+                              std::chrono::seconds(fetcher_->progress().expected_bytes / rate_)))
+    return;
   world_.fail("B1 backup " + running_.directory + " neither ends nor fails");
   end_process(/*power_cut=*/false);
 }

@@ -55,6 +55,7 @@ class SimBackups {
   std::unique_ptr<backup::Fetcher> fetcher_;
   std::uint64_t begun_ = 0;
   TakenBackup running_;
+  std::uint64_t rate_ = 0;  // of the running backup, in bytes a second; 0 is unlimited
   bool is_done_ = false;
   Status outcome_;
   std::vector<TakenBackup> finished_;
