@@ -5,7 +5,8 @@ import sys
 from . import errors
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Stopped, Suspended
-from .errors import BatonError, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, TaskCancelled, TaskFailed, TimeoutError
+from .errors import (BatonError, CancelRequested, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, StepFailed, TaskCancelled,
+                     TaskFailed, TimeoutError, WaitTimedOut)
 from .recorder import Recorder
 from .sending.call import Call
 from .sending.run import Run, SendManyError
@@ -15,9 +16,9 @@ from .webhooks import verify_webhook
 from .workflows.job import Job, current_job
 
 __version__ = "0.5.0"
-__all__ = ["App", "BatonError", "Call", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options", "OutcomeUnknown", "Postpone",
-           "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Stopped", "Suspended", "Task", "TaskCancelled", "TaskFailed",
-           "TimeoutError", "Topic", "current_job", "verify_webhook"]
+__all__ = ["App", "BatonError", "Call", "CancelRequested", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options",
+           "OutcomeUnknown", "Postpone", "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "StepFailed", "Stopped", "Suspended",
+           "Task", "TaskCancelled", "TaskFailed", "TimeoutError", "Topic", "WaitTimedOut", "current_job", "verify_webhook"]
 
 # Up to 0.4.0 these modules were in no folder. Imports and pickles from that time name them so.
 for _path in ("transport.cluster", "transport.connection", "transport.settings", "transport.waiting", "sending.backend", "sending.run",

@@ -43,6 +43,32 @@ class ChildFailed(BatonError):
     results: list[Any]
 
 
+class StepFailed(BatonError):
+    """A step of a workflow has failed for good, though it may have had its effect.
+
+    It has only what is saved of the last error, since a replay would not have more: the name of its class, its message, and in `fields`
+    its numbers and its code. `code` is that of the original if it had one.
+    """
+    code: Any = "step_failed"
+    step: str
+    attempts: int
+    error_name: str
+    message: str
+    fields: dict[str, Any]
+
+
+class WaitTimedOut(BatonError):
+    """No message has come for `job.receive()` in time. `step` is the name of that wait."""
+    code = "wait_timed_out"
+    step: str
+
+
+class CancelRequested(BatonError):
+    """Somebody has called `run.request_cancel()`. The workflow may clean up, and then ends as cancelled."""
+    code = "cancel_requested"
+    step: str
+
+
 class TaskCancelled(BatonError):
     """The task was cancelled, or its time to live has passed."""
     code = "task_cancelled"

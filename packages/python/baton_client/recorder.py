@@ -267,10 +267,10 @@ class Recorder(Backend):
     def progress(self, claim: Claim, operation: Operation) -> None:
         self._tasks[claim.task_id]["progress"] = {"percent": operation["percent"], "text": operation["text"]}
 
-    def save(self, claim: Claim, operation: Operation) -> Future[None]:
+    def save(self, claim: Claim, operation: Operation) -> Future[int]:
         self._tasks[claim.task_id]["checkpoint"] = operation["checkpoint"]
         if operation.get("step"):
             self._tasks[claim.task_id]["failures"] = 0
-        saved: Future[None] = Future()
-        saved.set_result(None)
+        saved: Future[int] = Future()
+        saved.set_result(0)
         return saved

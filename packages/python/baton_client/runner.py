@@ -45,7 +45,7 @@ class Runner:
         self._sending = threading.RLock()
         self._executions: dict[str, WorkerExecution] = {}
         self._last_stop = ""  # It may overtake its task, which comes on the other socket.
-        self._saves: dict[int, Future[None]] = {}
+        self._saves: dict[int, Future[int]] = {}
         self._save_numbers = itertools.count()
         self._pid = os.getpid()
         self._context = contextvars.copy_context()  # The start hooks add to it, and each attempt gets a copy.
@@ -132,8 +132,8 @@ class Runner:
                     self._send(Blocked(token))
             case Saved(number=number, problem=problem) if problem:
                 self._saves.pop(number).set_exception(from_problem(problem))
-            case Saved(number=number):
-                self._saves.pop(number).set_result(None)
+            case Saved(number=number, news=news):
+                self._saves.pop(number).set_result(news)
 
     def _is_async(self, task: Assign) -> bool:
         return not task.failure and self._app.handlers[task.handler].is_async
@@ -180,11 +180,11 @@ class Runner:
     def progress(self, claim: Claim, operation: Operation) -> None:
         self._send(Report(claim.token, operation))
 
-    def save(self, claim: Claim, operation: Operation) -> Future[None]:
+    def save(self, claim: Claim, operation: Operation) -> Future[int]:
         if os.getpid() != self._pid:
             raise invalid("a process that the handler has forked cannot save a checkpoint or a step")
         number = next(self._save_numbers)
-        saved = self._saves[number] = Future[None]()
+        saved = self._saves[number] = Future[int]()
         saved.set_running_or_notify_cancel()  # From here on it cannot be cancelled, and so takes its answer in any case.
         self._send(Save(claim.token, number, operation))
         return saved

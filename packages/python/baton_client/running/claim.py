@@ -34,10 +34,11 @@ class Claim(NamedTuple):
     expiries: int = 0
     max_attempts: int | None = None
     max_total_attempts: int | None = None
-    # Clusters below feature level 8 may send none of these three.
+    # Clusters below feature level 8 may send none of these four.
     uid: str = ""
     attempt_limit: int | None = None
     max_grace: float = 0
+    checkpoint_pieces: int = 0  # The steps of `app.workflow` are fetched apart from the claim.
 
     def __repr__(self) -> str:
         """Error trackers send the variables of each frame, and the payload may have secrets."""
@@ -76,6 +77,13 @@ class Operation(TypedDict, total=False):
     grace: float
     signal: str
     children: bool
+    keep: int
+    received: list[int]
+    forgetSignals: list[str]
+    childrenRead: bool
+    cancelChildren: bool
+    news: int
+    cancelled: bool
     # These are only for the supervisor, which removes them.
     memoryFull: bool
     busyFor: float

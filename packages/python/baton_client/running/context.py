@@ -14,10 +14,12 @@ class Reporter(Protocol):
 
     def log(self, claim: Claim, text: str) -> None: ...
     def progress(self, claim: Claim, operation: Operation) -> None: ...
-    def save(self, claim: Claim, operation: Operation) -> Future[None]: ...
+    def save(self, claim: Claim, operation: Operation) -> Future[int]: ...
 
 
 class Context:
+    replays_each_step = False  # A test sets it, so that a workflow is handed over after each saved outcome of a step.
+
     def __init__(self, claim: Claim, reporter: Reporter, sender: Sender, keeps_log: bool) -> None:
         self.claim, self.reporter, self.sender, self._keeps_log = claim, reporter, sender, keeps_log
         self.lost = self.stopped = False
@@ -36,7 +38,8 @@ class Context:
     def log(self, line: str) -> None:
         self.write(line.removesuffix("\n") + "\n")
 
-    def save(self, operation: Operation) -> Future[None]:
+    def save(self, operation: Operation) -> Future[int]:
+        """The answer is the number of signals, messages and cancel requests that the task has got so far."""
         if operation.get("step"):
             self.failures = self.expiries = 0
         return self.reporter.save(self.claim, operation)

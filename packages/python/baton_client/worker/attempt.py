@@ -150,7 +150,7 @@ class Attempt:
             operations.append(self.ending)
         return operations or [{"op": "check"}]
 
-    def settle(self, operation: Operation, problem: Problem | None, sent_at: float) -> None:
+    def settle(self, operation: Operation, problem: Problem | None, sent_at: float, news: int = 0) -> None:
         """Takes the final answer to an operation."""
         if not self.held:
             return
@@ -170,7 +170,7 @@ class Attempt:
         elif kind == "checkpoint":
             if operation.get("step") and not problem:
                 self._failures = self._expiries = 0
-            self._tell(Saved(self.saves.pop(0).number, problem))
+            self._tell(Saved(self.saves.pop(0).number, problem, news))
         elif kind == "complete" and problem and problem["code"] == "too_large":
             self.end({"op": "fail", "reason": f"the result was refused: {problem['detail']}", "dead": True})
         elif kind == "release" and problem and "checkpoint" in operation:

@@ -91,6 +91,7 @@ class Saved(NamedTuple):
     """The answer to the Save of this number."""
     number: int
     problem: Problem | None
+    news: int = 0
 
 
 Message = Ready | Begin | Up | Assign | Started | Lost | Blocked | Report | Save | Saved

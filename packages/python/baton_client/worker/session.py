@@ -140,7 +140,7 @@ class Session:
                 if operation["op"] == "log" and refusal.code == "retry_later":
                     attempt.log_refused(limit=2 + len(self._cluster.managers))
             else:
-                attempt.settle(operation, result.get("error"), sent_at)
+                attempt.settle(operation, result.get("error"), sent_at, result.get("news", 0))
         if "claimError" in answer:
             self._claim_at = monotonic() + self._failed(manager, from_problem(answer["claimError"]))
         if failure:

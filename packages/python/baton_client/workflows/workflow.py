@@ -64,7 +64,7 @@ class Workflow:
         self._outside_keys: set[str] = set()  # The keys that were made outside of steps since the last step of their name began.
         self._resuming = False
         self._waiting: str | None = None
-        self._last_save: tuple[int, Future[None]] | None = None
+        self._last_save: tuple[int, Future[int]] | None = None
         # The error that fails the attempt, or the wait that suspends it. The first verdict stands.
         self._verdict: BaseException | _Wait | None = None
         self._finished = False
