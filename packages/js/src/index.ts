@@ -12,6 +12,7 @@ export type { Call, Outgoing, ScheduleOptions, Schema, SendOptions, Task, TaskOp
 export type { ReadOptions, Topic } from "./topic.js";
 export {
   BatonError,
+  CancelRequested,
   ChildFailed,
   type ChildFailure,
   ClaimLost,
@@ -21,10 +22,12 @@ export {
   Postpone,
   ResultExpired,
   Retry,
+  StepFailed,
   Suspended,
   TaskCancelled,
   TaskFailed,
   TimeoutError,
+  WaitTimedOut,
 } from "./values/errors.js";
 export type { Json } from "./values/json.js";
 export type { PublishOptions, Status, TaskInfo, TopicEvent } from "./values/records.js";

@@ -16,6 +16,10 @@ export interface Host {
   /** The attempt ends so, even if it is stopped while its failure is still being reported. */
   decide?(attempt: Attempt, ending: Ending): void;
   readonly isWorker?: boolean;
+  /** An `app.workflow` gives its task back after each step, by a release without a delay, so that a test replays it as often as it can. */
+  readonly replaysEachStep?: boolean;
+  /** True once the worker was told to stop. No new step begins then. */
+  isStopping?(): boolean;
   /** Takes in the news of lost claims without waiting for the event loop. */
   refresh?(): void;
 }
@@ -51,7 +55,7 @@ export class Attempt {
   reported: Promise<void> | undefined;
   /** The task's counts before this attempt. A saved step resets them. */
   counts: { failures: number; expiries?: number };
-  readonly #saves: ((error?: BatonError) => void)[] = [];
+  readonly #saves: ((error?: BatonError, news?: number) => void)[] = [];
   #abort: AbortController | undefined;
   #context: Context | undefined;
   #settleHandler: ((outcome: HandlerOutcome) => void) | undefined;
@@ -120,18 +124,19 @@ export class Attempt {
     this.update({ op: "log", text: `${this.logging.mask(line).slice(0, stream && ERROR_LENGTH_MAX)}\n`, stream });
   }
 
-  /** Returns once the checkpoint is durable. */
-  async store(save: Save): Promise<void> {
+  /** Returns once the checkpoint is durable, with the task's count of news. */
+  async store(save: Save): Promise<number> {
     if (this.lost || this.#ended) throw new ClaimLost(`this attempt at task ${this.claim.taskId} has ended`);
-    await new Promise<void>((resolve, reject) => {
-      this.#saves.push((error) => (error ? reject(error) : resolve()));
+    const news = await new Promise<number>((resolve, reject) => {
+      this.#saves.push((error, count = 0) => (error ? reject(error) : resolve(count)));
       this.update({ op: "checkpoint", ...save });
     });
     if (save.step) this.counts = { failures: 0 };
+    return news;
   }
 
-  saved(problem?: Problem): void {
-    this.#saves.shift()?.(problem && errorOf(problem));
+  saved(problem?: Problem, news?: number): void {
+    this.#saves.shift()?.(problem && errorOf(problem), news);
   }
 
   /** Tells the handler to stop. The claim is kept for the grace period. */

@@ -54,6 +54,7 @@ export class Worker {
     isWorker: true,
     update: (attempt, update) => this.#tell({ kind: "update", key: keyOf(attempt.claim), update }),
     decide: (attempt, ending) => this.#tell({ kind: "decided", key: keyOf(attempt.claim), ending }),
+    isStopping: () => this.#stopping,
     refresh: () => this.#refresh(),
   };
   readonly #port: MessagePort;
@@ -175,7 +176,7 @@ export class Worker {
       this.#failure = message.problem && errorOf(message.problem);
     } else {
       const attempt = this.#attempts.get(message.key);
-      if (message.kind === "saved") attempt?.saved(message.problem);
+      if (message.kind === "saved") attempt?.saved(message.problem, message.news);
       else attempt?.lose(errorOf(message.problem));
       if (message.kind === "lost" && attempt?.stopped) this.#report(attempt, attempt.stopped, attempt.signal.reason);
       if (message.kind === "lost" || attempt?.settled) this.#attempts.delete(message.key);

@@ -44,6 +44,45 @@ export class ChildFailed extends BatonError {
   }
 }
 
+/** What is saved of the error of a step. `fields` has its numbers and booleans, and the texts `code`, `causeCode` and `delay`. */
+export type Raised = { name: string; message: string; fields: Record<string, unknown> };
+
+/** A step of an `app.workflow` has failed for good. It never has the original error as its cause, since a replay would not have that. */
+export class StepFailed extends Error {
+  override name = "StepFailed";
+  /** The name of the original error's class. It is "Interrupted" if the worker has crashed in the step's last attempt. */
+  readonly errorName: string;
+  readonly fields: Record<string, unknown>;
+  /** The same as `fields.code`. */
+  readonly code: unknown;
+  constructor(
+    readonly step: string,
+    readonly attempts: number,
+    { name, message, fields }: Raised,
+  ) {
+    super(message);
+    this.errorName = name;
+    this.fields = fields;
+    this.code = fields.code;
+  }
+}
+
+/** No message has come before the timeout of `job.receive()`. */
+export class WaitTimedOut extends Error {
+  override name = "WaitTimedOut";
+  constructor(readonly step: string) {
+    super(`no message has come for '${step}' in time`);
+  }
+}
+
+/** Somebody has called `run.requestCancel()`. The handler may clean up with further steps, and the task then ends as cancelled. */
+export class CancelRequested extends Error {
+  override name = "CancelRequested";
+  constructor(readonly step: string) {
+    super(`a cancel was requested, and has reached the workflow at '${step}'`);
+  }
+}
+
 export class TaskCancelled extends BatonError {
   override name = "TaskCancelled";
   constructor(id: string) {
@@ -115,6 +154,6 @@ export class Suspended extends Error {
 }
 
 shareClasses({ BatonError, TaskFailed, ChildFailed, TaskCancelled, ResultExpired, OutcomeUnknown, ClaimLost, TimeoutError });
-shareClasses({ Retry, Postpone, GiveUp, Suspended });
+shareClasses({ Retry, Postpone, GiveUp, Suspended, StepFailed, WaitTimedOut, CancelRequested });
 
 export const invalid = (message: string) => new BatonError("invalid_argument", message);

@@ -15,6 +15,8 @@ export interface NewTask extends Pick<Claim, "queue" | "orderKey" | "headers" | 
   parentToken?: string;
   withCompletion?: boolean;
   awaited?: boolean;
+  /** The child is stored even if its queue is at its limit. */
+  overLimit?: boolean;
 }
 
 type Unfinished = "PENDING" | "SCHEDULED" | "DISPATCHED" | "RUNNING" | "MIGRATING" | "RECOVERING";
@@ -68,6 +70,8 @@ export interface Claim {
   payloadBase64?: string;
   checkpoint?: string;
   checkpointBase64?: string;
+  /** A checkpoint in pieces is not part of the claim. This is their number. */
+  checkpointPieces?: number;
   signals?: Record<string, unknown>;
 }
 
@@ -78,13 +82,47 @@ export const describe = ({ taskId, taskType, queue }: Claim | Notice) => `task $
 
 export const hasSteps = (claim: Claim) => claim.checkpoint?.startsWith('{"batonSteps":') ?? false;
 
-export type Save = { checkpoint: string; sequence?: number; step?: boolean };
-export type Wait = { delay?: number; signal?: string; children?: boolean };
+/** A signal or message. `number` is the task's count of news at its arrival. With `starts`, its sender would have started the workflow. */
+export type Mail = { name: string; value?: unknown; number: number; clock: number; starts?: boolean };
+
+/** A task as `GET /tasks/ID/workflow` shows it. Clocks are milliseconds of the task's own clock, and backoffs are seconds. */
+export interface WorkflowView {
+  clock: number;
+  /** Counts the task's signals, messages and cancel requests. */
+  news: number;
+  /** The sizes of the checkpoint's pieces in bytes. */
+  pieces: number[];
+  signals: Mail[];
+  messages: Mail[];
+  cancelRequested: boolean;
+  redrives: number;
+  /** Whether the last redrive was forced. */
+  forced: boolean;
+  attempts: number;
+  backoffMin: number;
+  backoffMax: number;
+  onUncertain: string;
+}
+
+export type Save = {
+  checkpoint: string;
+  sequence?: number;
+  step?: boolean;
+  /** The checkpoint becomes its first `keep` pieces and this one. The fields below need it. */
+  keep?: number;
+  childrenRead?: boolean;
+  /** The numbers of the messages that leave the inbox. */
+  received?: number[];
+  forgetSignals?: string[];
+  cancelChildren?: boolean;
+};
+/** With `news`, the task is suspended until it has more news than that, the delay is over, or the children have ended. */
+export type Wait = { delay?: number; signal?: string; children?: boolean; news?: number };
 
 export type Ending =
-  | { op: "complete"; result?: string; resultType?: string }
+  | { op: "complete"; result?: string; resultType?: string; news?: number }
   // `withheld` stands in for a reason that must not be stored. The report of the failure removes it.
-  | { op: "fail"; reason: string; withheld?: string; delay?: number; dead?: boolean; cutOff?: boolean }
+  | { op: "fail"; reason: string; withheld?: string; delay?: number; dead?: boolean; cutOff?: boolean; cancelled?: boolean }
   // `memoryFull` is only for the keeper, which removes it.
   | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean } & Wait & Partial<Save>);
 

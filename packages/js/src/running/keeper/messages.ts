@@ -38,7 +38,7 @@ export type ToKeeper =
 
 export type FromKeeper =
   | { kind: "claims"; claims: Claim[] }
-  | { kind: "saved"; key: string; problem?: Problem }
+  | { kind: "saved"; key: string; problem?: Problem; news?: number }
   | { kind: "lost"; key: string; problem: Problem }
   /** The handler is to stop, and its attempt then ends with `ending`. If the grace period passes first, "lost" follows. */
   | { kind: "interrupt"; key: string; problem: Problem; ending: Ending }

@@ -53,7 +53,7 @@ interface Held {
 
 type Report = { senders: Held[]; operations: string[] };
 type Renewal = { op: "heartbeat" | "check"; grace?: number };
-type Answered = { results?: { error?: Problem }[]; claims?: Claim[]; claimError?: Problem };
+type Answered = { results?: { error?: Problem; news?: number }[]; claims?: Claim[]; claimError?: Problem };
 
 class Keeper {
   readonly #data: KeeperData;
@@ -283,18 +283,18 @@ class Keeper {
     if (max > 0) this.#accept(max, value?.claims, problem ?? value?.claimError);
     const tooLarge = problem?.code === "too_large";
     if (tooLarge && operations.length > 1) this.#reportLengthMax = Math.min(this.#reportLengthMax, body.length) / 2;
-    const results = tooLarge && operations.length === 1 ? [{ error: problem }] : value?.results;
+    const results: Answered["results"] = tooLarge && operations.length === 1 ? [{ error: problem }] : value?.results;
     let next = 0;
     for (const held of senders) {
       const count = held.outbox.inFlight;
       held.outbox.inFlight = 0;
       let decided = 0;
-      for (const { error } of results?.slice(next, next + count) ?? []) {
+      for (const { error, news } of results?.slice(next, next + count) ?? []) {
         held.outbox.refusals = error?.code === "retry_later" ? held.outbox.refusals + 1 : 0;
         if (error?.retryable) break;
         const operation = held.outbox.operations.shift();
         assert(operation, "an operation stays in the outbox while it is in flight");
-        this.#decided(held, operation, error);
+        this.#decided(held, operation, error, news);
         decided++;
       }
       if (held.outbox.refusals > 2 * this.#data.settings.urls.length && held.outbox.dropLog()) {
@@ -306,14 +306,14 @@ class Keeper {
     this.#advance();
   }
 
-  #decided(held: Held, operation: Operation, problem?: Problem): void {
+  #decided(held: Held, operation: Operation, problem?: Problem, news?: number): void {
     const { op } = operation;
     if (!this.#held.has(held)) return;
     if (problem && meansLost(problem)) {
       if (op === "complete") this.#warn(`task ${held.claim.taskId} finished too late: ${problem.detail}`);
       this.#lose(held, problem);
     } else if (op === "checkpoint") {
-      this.#tell({ kind: "saved", key: held.key, problem });
+      this.#tell({ kind: "saved", key: held.key, problem, news });
     } else if (op === "log" || op === "progress") {
       if (problem) this.#warn(`the ${op} of task ${held.claim.taskId} was refused: ${problem.detail}`);
     } else if (problem && op !== "fail") {
