@@ -40,14 +40,19 @@ def _mistakes_in(task: Object) -> Iterator[str]:
     yield from (rule for rule, broken in rules.items() if broken)
 
 
+class Clock:
+    """It moves only when no task is ready, so delays decide the order and take no time."""
+
+    def __init__(self) -> None:
+        self.now = 0.0
+        self.timers: list[tuple[float, int, str]] = []  # A heap of the ends, ids and tokens of suspended workflows. Some are outdated.
+
+
 class Rules:
-    """Its clock moves only when no task is ready, so delays decide the order and take no time.
+    """A task is looked at again only after a change to itself, to a child, or to a task that holds it up."""
 
-    A task is looked at again only after a change to itself, to a child, or to a task that holds it up.
-    """
-
-    def __init__(self, tasks: dict[str, Object], is_due: Callable[[Object], bool]) -> None:
-        self._tasks, self._is_due, self._now = tasks, is_due, 0.0
+    def __init__(self, tasks: dict[str, Object], is_due: Callable[[Object], bool], clock: Clock) -> None:
+        self._tasks, self._is_due, self._clock = tasks, is_due, clock
         self.open_children = defaultdict[str, set[str]](set)
         self.deaths = deque[Object]()  # The tasks that a dependency or child has made dead, until drain() tells of them.
         self._failed_children = defaultdict[str, set[str]](set)
@@ -73,7 +78,7 @@ class Rules:
         """Without a number, the task's options decide."""
         if delay is None:
             delay = datetime.fromisoformat(task["runAt"]).timestamp() - time.time() if "runAt" in task else task.get("delay", 0)
-        task["dueAt"] = self._now + delay
+        task["dueAt"] = self._clock.now + delay
 
     def add(self, task: Object) -> None:
         self.delay(task)
@@ -98,13 +103,15 @@ class Rules:
         for _ in unfinished:
             self._settle()
             while self._waiting:
+                if self._clock.timers and self._clock.timers[0][0] < self._waiting[0][0]:
+                    return
                 start, _, number = heappop(self._waiting)
                 task = self._tasks[str(number)]
-                if may_run(task) and task["state"] in ("ready", "delayed") and start == max(task["dueAt"], self._now):
+                if may_run(task) and task["state"] in ("ready", "delayed") and start == max(task["dueAt"], self._clock.now):
                     break
             else:
                 return
-            self._now = start
+            self._clock.now = start
             yield task
             self.changed(task)
 
@@ -175,7 +182,7 @@ class Rules:
         elif missing or ahead or not (is_due or "delay" in task.get("waitsFor", ())):
             task["state"] = "blocked"
         else:
-            task["state"] = "ready" if is_due and task["dueAt"] <= self._now else "delayed"
-            heappush(self._waiting, (max(task["dueAt"], self._now), -int(task.get("priority", 5)), int(task_id)))
+            task["state"] = "ready" if is_due and task["dueAt"] <= self._clock.now else "delayed"
+            heappush(self._waiting, (max(task["dueAt"], self._clock.now), -int(task.get("priority", 5)), int(task_id)))
         for other in filter(None, [*missing, ahead]):
             self._held_up_by[other["taskId"]].add(task_id)

@@ -25,6 +25,7 @@ ENDED = ("SUCCESS", "FAILED", "CANCELLED")
 _BATCH_TASKS = 1024
 _BATCH_BYTES = 4 * MIB
 _LONG_POLL = 5
+_MESSAGE_PATIENCE = 600  # The cluster recognises a repeated message for 15 minutes.
 _ALWAYS_REFUSED = ("invalid_argument", "conflict")  # An earlier try of the same task has met these too.
 
 
@@ -146,8 +147,27 @@ class Backend:
         """Returns 0 if the queue has no limit."""
         return int((await self.request(waiter, "GET", f"/queues/{quote(queue, safe='')}"))["settings"].get("maxTasks", 0))
 
-    async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> None:
-        await self.cluster.request(waiter, "POST", f"/tasks/{task_id}/signals/{quote(name, safe='')}", value)
+    async def workflow(self, waiter: Waiter, task_id: str, token: str = "") -> Object:
+        """Returns the task's clock, its inbox and the sizes of its checkpoint's pieces. A token must be that of the current claim."""
+        return await self.request(waiter, "GET", f"/tasks/{task_id}/workflow{token and '?token='}{token}")
+
+    async def checkpoint_from(self, waiter: Waiter, task_id: str, offset: int, token: str = "") -> bytes:
+        """Returns the joined pieces from this byte to the end of the piece that has it, or nothing if there is no such byte."""
+        path = f"/tasks/{task_id}/checkpoint?offset={offset}{token and '&token='}{token}"
+        return bytes((await self.request(waiter, "GET", path))["bytes"])
+
+    async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> bool:
+        """Returns False if the signal has another value already."""
+        return not (await self.cluster.request(waiter, "POST", f"/tasks/{task_id}/signals/{quote(name, safe='')}", value)).get("ignored")
+
+    async def message(self, waiter: Waiter, task_id: str, name: str, value: bytes, message_id: str, starts: bool = False) -> None:
+        """With `starts`, a task that will not read the message refuses it and gives up its key."""
+        path = f"/tasks/{task_id}/messages/{quote(name, safe='')}?id={message_id}{'&starts=true' if starts else ''}"
+        count_sends(1)
+        await self.cluster.request(waiter, "POST", path, value, adds=True, deadline=monotonic() + _MESSAGE_PATIENCE)
+
+    async def request_cancel(self, waiter: Waiter, task_id: str) -> None:
+        await self.request(waiter, "POST", f"/tasks/{task_id}/request-cancel")
 
     async def cancel(self, waiter: Waiter, task_id: str) -> None:
         await self.request(waiter, "DELETE", f"/tasks/{task_id}")

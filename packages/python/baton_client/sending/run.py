@@ -140,7 +140,8 @@ class Run(Generic[R]):
         task_id: str | None = await self._find(waiter)
         while task_id:
             try:
-                return await self._backend.signal(waiter, task_id, check_name(name), value)
+                await self._backend.signal(waiter, task_id, check_name(name), value)
+                return
             except BatonError as error:
                 if error.code != "conflict" or not (task_id := await self._replacement_of(waiter, task_id)):
                     raise

@@ -14,7 +14,7 @@ from typing import Any, Generic, Literal, ParamSpec, TypedDict, Unpack
 from ..errors import invalid
 from ..transport.waiting import ASYNC, BLOCKING, block
 from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
-from .call import Call, Parent, R
+from .call import Call, Parent, R, child_fields
 from .parameters import Parameters
 from .run import Run
 from .sender import Sender
@@ -95,7 +95,7 @@ def to_fields(options: Mapping[str, Any]) -> Object:
             if None in fields["after"]:
                 raise invalid("the option after needs ids, and a run that was sent with tx has no id until it is found by its key")
         elif name == "parent" and isinstance(value, Parent):
-            fields.update(parent=value.id, parentToken=value.token)
+            fields.update(child_fields(value, options.get("queue") or "default"))
         else:
             expected = {"headers": "a dictionary of strings", "parent": "a job"}
             raise invalid(f"the option {name} must be {expected[name]}, not {value!r}")

@@ -27,6 +27,9 @@ _CERTIFICATE_REFUSED = re.compile("ALERT.*(CERTIFICATE|UNKNOWN_CA|DECRYPT_ERROR)
 _HUNG_UP = (ConnectionResetError, ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.SSLSyscallError)
 # The first requests of senders, waits and workers, and the member by which their answers differ from the JSON of another service.
 _MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims", "/dead/notices": "notices"}
+# Without this header, a manager hands out no task whose checkpoint is in pieces.
+_HEADERS = dict.fromkeys(["/claims", "/operations"], "Baton-Saved-Steps: 2\r\n")
+_RAW = re.compile(r"/tasks/\d+/checkpoint\?")
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 
@@ -122,8 +125,11 @@ class Cluster:
 
     async def try_once(self, waiter: Waiter, manager: Manager, method: str, path: str, body: bytes, timeout: float,
                        headers: str = "") -> Object:
-        """Raises OutcomeUnknown if the request may have had an effect, and another BatonError if it had none."""
-        pool = self._pools[manager]
+        """Raises OutcomeUnknown if the request may have had an effect, and another BatonError if it had none.
+
+        An answer that is not meant to be JSON is returned as the member `bytes`.
+        """
+        pool, headers = self._pools[manager], headers + _HEADERS.get(path, "")
         try:
             connection = pool.take(Connection.is_reusable) or await Connection.open(
                 waiter, manager, self.settings, min(timeout, _CONNECT_TIMEOUT))
@@ -146,6 +152,8 @@ class Cluster:
         pool.put(connection)
         if status == 204 and method == "DELETE":
             return {}
+        if status in (200, 204) and _RAW.match(path):
+            return {"bytes": bytes(data)}
         is_outage = status in (408, 429) or (status >= 500 and status not in (501, 505))
         try:
             match json.loads(data.decode()):
@@ -185,9 +193,12 @@ class Cluster:
         return Unreachable(f"{failure}. Check BATON_URL and BATON_TLS_DIR", retryable=False, cause="wrong_address")
 
     async def request(self, waiter: Waiter, method: str, path: str, body: object = None, *, repeatable: bool = True,
-                      wait: int = 0, deadline: float = math.inf) -> Object:
-        """Tries until there is an answer. The manager may hold that back for `wait` seconds."""
-        data = b"" if body is None else encode(body)
+                      adds: bool = False, wait: int = 0, deadline: float = math.inf) -> Object:
+        """Tries until there is an answer. The manager may hold that back for `wait` seconds.
+
+        `adds` says that the caller cannot repeat the request safely, and so must be told if a try may have had its effect.
+        """
+        data, is_uncertain = b"" if body is None else body if isinstance(body, bytes) else encode(body), False
         async with waiter.turn(min(self.timeout, deadline - monotonic()), long=wait > 0) as long:
             headers = f"Prefer: wait={wait}\r\n" if long else ""
             await self.spread(waiter)
@@ -202,7 +213,11 @@ class Cluster:
                     if not (repeatable or isinstance(error, Unreachable) or error.code == "retry_later"):
                         self.leave(tries.manager)
                         raise OutcomeUnknown(str(error), cause=error.cause) from None
-                    await tries.prepare_next(error)
+                    is_uncertain |= adds and isinstance(error, OutcomeUnknown)
+                    try:
+                        await tries.prepare_next(error)
+                    except BatonError as last:
+                        raise (OutcomeUnknown(str(last), cause=last.cause) if is_uncertain else last) from None
 
 
 class Tries:
