@@ -8,6 +8,7 @@ import { MemoryBroker, type Testing } from "./running/memory.js";
 import { traceSend } from "./running/tracing.js";
 import { Worker, type WorkOptions } from "./running/worker.js";
 import { type Broker, RestBroker } from "./sending/broker.js";
+import { byKey } from "./sending/by-key.js";
 import { Run, runInOutbox, SendManyError } from "./sending/run.js";
 import { type ScheduleChange, Schedules } from "./sending/schedules.js";
 import {
@@ -173,7 +174,9 @@ export class App {
     if ("tx" in options) throw invalid("tx is an option of one send, not of a definition: write task.send(input, { tx })");
     const taskWith = (defaults: SendOptions): Task<object, unknown> => {
       const call = (input = {}, given?: SendOptions) => ({ name, input, schema, options: mergeOptions(defaults, given) });
+      const sendWithKey = (input: object, key: string) => this.#sendOne(call(input, { key }));
       return {
+        ...byKey(() => this.#broker, defaults.queue ?? "default", sendWithKey),
         name,
         call,
         send: async (input, given) => this.#sendOne(call(input, given)),

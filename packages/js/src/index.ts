@@ -5,6 +5,7 @@ export { currentJob, type Job } from "./job.js";
 export type { Logger } from "./running/log.js";
 export type { Testing } from "./running/memory.js";
 export type { Worker, WorkOptions } from "./running/worker.js";
+export type { MessageOptions } from "./sending/by-key.js";
 export type { Followed } from "./sending/follow.js";
 export { type FollowOptions, Run, SendManyError, type WaitOptions } from "./sending/run.js";
 export type { ScheduleChange } from "./sending/schedules.js";

@@ -3,10 +3,12 @@
 import { randomUUID } from "node:crypto";
 import type { Broker } from "../sending/broker.js";
 import type { LogPiece, News } from "../sending/follow.js";
+import type { Message } from "../sending/run.js";
 import type { Outcome } from "../sending/sender.js";
 import type { Outgoing, Transaction } from "../sending/task.js";
 import { BatonError, invalid, TimeoutError } from "../values/errors.js";
 import type { Warn } from "../values/json.js";
+import type { Problem } from "../values/problems.js";
 import {
   type Claim,
   decodeEvent,
@@ -14,30 +16,51 @@ import {
   hasEnded,
   type NewEvent,
   type NewTask,
+  type Save,
   type TaskInfo,
   type TopicEvent,
   type Update,
+  type WorkflowView,
 } from "../values/records.js";
 import { Attempt, type Host, type Runner } from "./attempt.js";
+import { WorkflowStore } from "./memory-workflow.js";
 import { finish, Groups, Rules, type Stored } from "./strict.js";
 
 const DEFAULT_ATTEMPTS = 5;
 const DRAIN_ATTEMPTS_MAX = 10_000;
 const DRAIN_ROUNDS_MAX = 2000;
-const SIGNALS_MAX = 32;
 
 export interface Testing {
   readonly sent: readonly (Outgoing & { id: string })[];
   readonly published: readonly (TopicEvent & { topic: string })[];
   /**
    * Runs the tasks, their retries and what they send, without delays or sleeps. A postponed task waits for the next drain.
-   * So does a wait for a signal, which then reaches its timeout if it has one.
+   * So does a wait for a signal or a message, which then reaches its timeout if it has one.
    */
   drain(): Promise<void>;
   close(): void;
 }
 
-type Entry = Stored & { call: Outgoing; uid: string; attempt: number; output: LogPiece[]; checkpoint?: string; reported?: boolean };
+type Entry = Stored & {
+  call: Outgoing;
+  uid: string;
+  attempt: number;
+  output: LogPiece[];
+  workflow: WorkflowStore;
+  /** Only an `app.workflow` has this, while it is suspended. Its clock skips the delay unless something else wakes it. */
+  suspension?: { delay: number };
+  reported?: boolean;
+};
+
+/** A dead task still takes signals and messages, since it may be redriven. */
+const isOver = ({ info }: Entry) => info.status === "SUCCESS" || info.status === "CANCELLED";
+/** The task is given back without a wait, as a workflow does after each step. */
+const isHandOver = (ending: Ending) => ending.op === "release" && !ending.checkpoint && (ending.delay ?? ending.news) === undefined;
+
+function retriesOf({ task, call }: Entry): Pick<WorkflowView, "attempts" | "backoffMin" | "backoffMax"> {
+  const attempts = call.options.attempts ?? call.options.maxTotalAttempts ?? DEFAULT_ATTEMPTS;
+  return { attempts, backoffMin: Number(task.backoffMin ?? 1), backoffMax: Number(task.backoffMax ?? 300) };
+}
 
 const nameOf = (queue: string, key?: string) => JSON.stringify([queue, key]);
 
@@ -46,13 +69,16 @@ export class MemoryBroker implements Broker, Testing {
   readonly published: Testing["published"][number][] = [];
   readonly close: () => void;
   readonly warn: Warn;
+  readonly sendTimeout = 1;
   readonly #rules: Rules<Entry> | undefined;
   readonly #entries = new Map<string, Entry>();
   readonly #byKey = new Groups<Entry>();
   readonly #byParentToken = new Groups<Entry>();
   readonly #latest = new Map<string, Entry>();
   readonly #handlers: Runner;
-  readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update) };
+  readonly #host: Host = { update: (attempt, update) => this.#update(attempt, update), replaysEachStep: true };
+  #tokens = 0;
+  /** The replays after a workflow's steps are not counted. */
   #claims = 0;
 
   constructor(handlers: Runner, strict: boolean, close: () => void) {
@@ -87,7 +113,16 @@ export class MemoryBroker implements Broker, Testing {
       if (task.latest) this.#replaceBy(task, taskId);
       const info: Entry["info"] = { taskId, queue: task.queue, status: "PENDING", state: "ready", failures: 0, logs: [] };
       const dueAt = (this.#rules?.now ?? 0) + ((Date.parse(String(task.runAt)) - Date.now()) / 1000 || Number(task.delay ?? 0));
-      const entry: Entry = { task, call, info, uid: task.uid ?? randomUUID(), attempt: 1, output: [], dueAt };
+      const entry: Entry = {
+        task,
+        call,
+        info,
+        uid: task.uid ?? randomUUID(),
+        attempt: 1,
+        output: [],
+        workflow: new WorkflowStore(),
+        dueAt,
+      };
       this.#entries.set(taskId, entry);
       if (task.requestId) this.#byKey.of(nameOf(task.queue, task.requestId)).add(entry);
       if (task.latest) this.#latest.set(nameOf(task.queue, task.latest), entry);
@@ -126,16 +161,34 @@ export class MemoryBroker implements Broker, Testing {
     return news;
   }
 
-  async signal(id: string, name: string, json: string): Promise<void> {
-    this.#rules?.settle();
-    const { info } = this.#entry(id);
-    if (hasEnded(info) && info.status !== "FAILED") throw new BatonError("conflict", `task ${id} has ended, so it takes no signal`);
-    const signals = { [name]: JSON.parse(json), ...info.signals };
-    if (Object.keys(signals).length > SIGNALS_MAX) {
-      throw new BatonError("too_large", `the task already has ${SIGNALS_MAX} signals, which is the limit`);
+  async signal(id: string, name: string, json: string): Promise<boolean> {
+    const entry = this.#settled(id);
+    if (isOver(entry)) throw new BatonError("conflict", `task ${id} has ended, so it takes no signal`);
+    return this.#notify(entry, () => entry.workflow.signal(name, json));
+  }
+
+  async message(id: string, message: Message): Promise<void> {
+    const entry = this.#settled(id);
+    if (isOver(entry) || entry.returned || (message.starts && entry.workflow.cancelRequested)) {
+      if (message.starts) this.#byKey.of(nameOf(entry.task.queue, entry.task.requestId)).delete(entry);
+      throw new BatonError("conflict", `task ${id} has ended or is about to, so it takes no message`);
     }
-    info.signals = signals;
-    this.#rules?.changed(this.#entry(id));
+    this.#notify(entry, () => entry.workflow.message(message));
+  }
+
+  async requestCancel(id: string): Promise<void> {
+    const entry = this.#settled(id);
+    if (entry.info.status === "SUCCESS") throw new BatonError("conflict", `task ${id} has already ended`);
+    if (!isOver(entry)) this.#notify(entry, () => entry.workflow.requestCancel());
+  }
+
+  async workflow(id: string): Promise<WorkflowView> {
+    const entry = this.#entry(id);
+    return { ...entry.workflow.view(isOver(entry)), ...retriesOf(entry), redrives: 0, forced: false, onUncertain: "retry" };
+  }
+
+  async checkpointFrom(id: string, offset: number): Promise<Uint8Array> {
+    return this.#entry(id).workflow.bytesFrom(offset);
   }
 
   async cancel(id: string): Promise<void> {
@@ -182,6 +235,23 @@ export class MemoryBroker implements Broker, Testing {
     return dead.length > 0;
   }
 
+  /** Makes a change that may be news for the task, and wakes a suspended workflow if it is. */
+  #notify<T>(entry: Entry, change: () => T): T {
+    const { info, workflow, suspension, dueAt } = entry;
+    const [news, answer] = [workflow.news, change()];
+    if (workflow.signals) info.signals = workflow.signals;
+    if (suspension && workflow.news > news) {
+      // Under the rules, other tasks may have moved the clock through a part of its sleep.
+      if (this.#rules && !info.waitsFor) workflow.skip(suspension.delay - Math.max(0, dueAt - this.#rules.now));
+      if (!hasEnded(info)) info.status = "PENDING";
+      entry.dueAt = this.#rules?.now ?? 0;
+      delete entry.suspension;
+      delete info.waitsFor;
+    }
+    this.#rules?.changed(entry);
+    return answer;
+  }
+
   #cancel(entry: Entry): void {
     finish(entry, "CANCELLED");
     this.#rules?.changed(entry);
@@ -197,7 +267,7 @@ export class MemoryBroker implements Broker, Testing {
       const blocked = missing.some((info) => onFailed === "wait" || !hasEnded(info));
       if (blocked || !this.#handlers.serves(entry.task.taskType)) continue;
       while (this.#isDue(entry) && (await this.#attempt(entry)) !== "release");
-      if (entry.task.awaited && !entry.checkpoint) limit += entry.attempt; // A large gather is no endless chain.
+      if (entry.task.awaited && !entry.workflow.checkpoint && entry.workflow.pieces.length === 0) limit += entry.attempt; // A large gather is no endless chain.
       if (this.#claims > limit) throw invalid("drain() does not come to an end: the tasks keep sending new ones");
     }
   }
@@ -211,41 +281,71 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async #attempt(entry: Entry): Promise<Ending["op"]> {
-    const { task, info, attempt, checkpoint } = entry;
+    const { info, workflow, suspension } = entry;
+    if (suspension && !info.waitsFor) workflow.skip(suspension.delay);
+    delete entry.suspension;
     delete info.waitsFor;
-    const { maxTotalAttempts, attempts = maxTotalAttempts ?? DEFAULT_ATTEMPTS } = entry.call.options;
-    entry.token = String(++this.#claims);
-    const grant = { token: entry.token, uid: entry.uid, attempt, attemptLimit: attempts, createdAt: new Date().toISOString() };
-    const claim: Claim = { ...task, ...grant, taskId: info.taskId, failures: info.failures, lease: 30, checkpoint, signals: info.signals };
-    Object.assign(info, { status: "RUNNING", attempts: claim.attempt });
-    const ending = await this.#handlers.run(new Attempt(claim, this.#host, this.#handlers.log));
+    this.#claims++;
+    let ending: Ending;
+    do ending = await workflow.duringAttempt(() => this.#claim(entry));
+    while (isHandOver(ending) && !hasEnded(info));
     if (!hasEnded(info)) info.status = "PENDING";
-    if (ending.op === "complete") {
+    if (ending.op === "release") this.#release(entry, ending);
+    else if (ending.op === "fail") this.#fail(entry, ending);
+    else if (ending.news === undefined || !workflow.hasStarterAfter(ending.news)) {
       info.result = ending.result;
       entry.returned = true;
       if (!this.#rules) finish(entry, "SUCCESS"); // The rules wait for its children.
-      return ending.op;
     }
-    const backoff = Math.min(Number(task.backoffMin ?? 1) * 2 ** info.failures, Number(task.backoffMax ?? 300));
-    entry.dueAt = (this.#rules?.now ?? 0) + (ending.op === "fail" ? (ending.delay ?? backoff) : ending.signal ? 0 : (ending.delay ?? 0));
-    if (ending.op === "release" && ending.checkpoint) {
-      const { op, checkpoint: steps, sequence: _sequence, ...waitsFor } = ending;
-      entry.checkpoint = steps;
-      if (!hasEnded(info) && (waitsFor.signal || waitsFor.children)) Object.assign(info, { status: "SCHEDULED", waitsFor });
-      return op;
-    }
-    if (ending.op === "release") info.waitsFor = { delay: ending.delay };
-    for (const child of this.#byParentToken.of(claim.token)) {
+    return ending.op;
+  }
+
+  /** Runs the handler once, and applies the save of its ending. Only a completion or a suspension keeps the children that wait for it. */
+  async #claim(entry: Entry): Promise<Ending> {
+    const { task, info, attempt, uid, workflow } = entry;
+    const token = String(++this.#tokens);
+    const grant = { token, uid, attempt, attemptLimit: retriesOf(entry).attempts, lease: 30, createdAt: new Date().toISOString() };
+    const saved = { checkpoint: workflow.checkpoint, checkpointPieces: workflow.pieces.length || undefined, signals: workflow.signals };
+    const claim: Claim = { ...task, ...grant, ...saved, taskId: info.taskId, failures: info.failures };
+    entry.token = token;
+    Object.assign(info, { status: "RUNNING", attempts: attempt });
+    let ending = await this.#handlers.run(new Attempt(claim, this.#host, this.#handlers.log));
+    const problem = ending.op === "release" && ending.checkpoint ? this.#save(entry, ending as Save) : undefined;
+    if (problem) ending = { op: "fail", reason: `the wait was refused: ${problem.detail}`, dead: problem.code === "too_large" };
+    if (ending.op === "complete" || (ending.op === "release" && (ending.checkpoint || ending.news !== undefined))) return ending;
+    for (const child of this.#byParentToken.get(token) ?? []) {
       child.discarded = true;
       this.#cancel(child);
     }
-    if (ending.op === "fail") {
-      info.reason = ending.reason;
-      entry.attempt++;
-      entry.reported = ++info.failures >= Math.min(attempts, maxTotalAttempts ?? Infinity) || ending.dead;
-      if (entry.reported) finish(entry, "FAILED");
+    return ending;
+  }
+
+  /** A task with `waitsFor.delay` goes on in the next drain. Any other delay is skipped in this one. */
+  #release(entry: Entry, { checkpoint, delay, signal, children, news, pausesTest }: Extract<Ending, { op: "release" }>): void {
+    const { info, workflow } = entry;
+    entry.dueAt = this.#rules?.now ?? 0;
+    if (hasEnded(info) || (news !== undefined && workflow.news > news)) return;
+    if (news !== undefined) entry.suspension = { delay: delay ?? 0 };
+    if (signal || children || pausesTest || (news !== undefined && delay === undefined)) {
+      Object.assign(info, { status: "SCHEDULED", waitsFor: JSON.parse(JSON.stringify({ delay, signal, children })) });
+      return;
     }
-    return ending.op;
+    entry.dueAt += delay ?? 0;
+    if (!checkpoint && news === undefined) info.waitsFor = { delay };
+  }
+
+  #fail(entry: Entry, { reason, delay, dead, cancelled }: Extract<Ending, { op: "fail" }>): void {
+    const { info, call } = entry;
+    const { attempts, backoffMin, backoffMax } = retriesOf(entry);
+    info.reason = reason;
+    if (cancelled) {
+      finish(entry, "CANCELLED");
+      return;
+    }
+    entry.dueAt = (this.#rules?.now ?? 0) + (delay ?? Math.min(backoffMin * 2 ** info.failures, backoffMax));
+    entry.attempt++;
+    entry.reported = ++info.failures >= Math.min(attempts, call.options.maxTotalAttempts ?? Infinity) || dead;
+    if (entry.reported) finish(entry, "FAILED");
   }
 
   #update(attempt: Attempt, update: Update): void {
@@ -254,11 +354,19 @@ export class MemoryBroker implements Broker, Testing {
       entry.info.logs?.push(...update.text.slice(0, -1).split("\n"));
       entry.output.push({ text: update.text, attempt: attempt.claim.attempt });
     } else if (update.op === "progress") entry.info.progress = { percent: update.percent, text: update.text };
-    else {
-      entry.checkpoint = update.checkpoint;
-      if (update.step) entry.info.failures = 0;
-      attempt.saved();
+    else attempt.saved(this.#save(entry, update), entry.workflow.news);
+  }
+
+  #save(entry: Entry, save: Save): Problem | undefined {
+    const { info, workflow } = entry;
+    const problem = workflow.save(save);
+    if (problem) return problem;
+    if (save.step) info.failures = 0;
+    if (save.forgetSignals) info.signals = workflow.signals;
+    for (const child of save.cancelChildren ? this.#entries.values() : []) {
+      if (child.task.parent === info.taskId && !hasEnded(child.info)) this.#notify(child, () => child.workflow.requestCancel());
     }
+    return undefined;
   }
 
   #refusalOf({ queue, latest, orderKey = latest, maxDelay, parent, awaited, requestId }: NewTask): string | undefined {
@@ -296,6 +404,11 @@ export class MemoryBroker implements Broker, Testing {
 
   #withKey(queue: string, key: string): Entry | undefined {
     return [...this.#byKey.of(nameOf(queue, key))].find(({ task, info }) => !(task.withCompletion && info.status === "CANCELLED"));
+  }
+
+  #settled(id: string): Entry {
+    this.#rules?.settle();
+    return this.#entry(id);
   }
 
   #entry(id: string): Entry {

@@ -5,11 +5,11 @@ import { Turns } from "../transport/turns.js";
 import { BatonError, TimeoutError } from "../values/errors.js";
 import type { Warn } from "../values/json.js";
 import { errorOf } from "../values/problems.js";
-import { hasEnded, type NewEvent, type NewTask, type TaskInfo } from "../values/records.js";
+import { hasEnded, type NewEvent, type NewTask, type TaskInfo, type WorkflowView } from "../values/records.js";
 import { sleep } from "../values/timers.js";
 import { now, segment, toJson } from "../values/values.js";
 import type { News } from "./follow.js";
-import type { TaskAccess } from "./run.js";
+import type { Message, TaskAccess } from "./run.js";
 import { type MayPostpone, type Outcome, Sender } from "./sender.js";
 import type { Outgoing, Transaction } from "./task.js";
 import { enqueue } from "./transaction.js";
@@ -43,6 +43,10 @@ export class RestBroker implements Broker {
   ) {
     this.cluster = new Cluster(settings);
     this.#sender = new Sender(this.cluster);
+  }
+
+  get sendTimeout(): number {
+    return this.cluster.settings.sendTimeout;
   }
 
   send(tasks: NewTask[], _calls: unknown, mayPostpone?: MayPostpone): Promise<Outcome[]> {
@@ -91,8 +95,27 @@ export class RestBroker implements Broker {
     });
   }
 
-  async signal(id: string, name: string, body: string): Promise<void> {
-    await this.cluster.ask({ method: "POST", path: `/tasks/${segment(id)}/signals/${segment(name)}`, body });
+  async signal(id: string, name: string, body: string): Promise<boolean> {
+    const path = `/tasks/${segment(id)}/signals/${segment(name)}`;
+    return !(await this.cluster.ask<{ ignored?: boolean }>({ method: "POST", path, body })).ignored;
+  }
+
+  async message(taskId: string, { id, name, json, starts }: Message): Promise<void> {
+    const path = `/tasks/${segment(taskId)}/messages/${segment(name)}?id=${id}${starts ? "&starts=true" : ""}`;
+    await this.cluster.ask({ method: "POST", path, body: json }, { deduplicated: "the message" });
+  }
+
+  async requestCancel(id: string): Promise<void> {
+    await this.cluster.ask({ method: "POST", path: `/tasks/${segment(id)}/request-cancel` });
+  }
+
+  workflow(id: string, token?: string): Promise<WorkflowView> {
+    return this.cluster.ask({ method: "GET", path: `/tasks/${segment(id)}/workflow${token ? `?token=${segment(token)}` : ""}` });
+  }
+
+  checkpointFrom(id: string, offset: number, token?: string): Promise<Uint8Array> {
+    const path = `/tasks/${segment(id)}/checkpoint?offset=${offset}${token ? `&token=${segment(token)}` : ""}`;
+    return this.cluster.ask({ method: "GET", path, binary: true });
   }
 
   async cancel(id: string): Promise<void> {
@@ -111,7 +134,7 @@ export class RestBroker implements Broker {
 
   async found(queue: string, key: string, timeout: number, signal?: AbortSignal): Promise<string | undefined> {
     // After a rollback the task never comes, so the search for it ends even without a timeout.
-    const deadline = now() + (timeout === Infinity ? this.cluster.settings.sendTimeout : timeout);
+    const deadline = now() + (timeout === Infinity ? this.sendTimeout : timeout);
     const left = () => Math.max(0, deadline - now());
     for (let pause = 0.01; ; pause = Math.min(2 * pause, 1)) {
       try {

@@ -1,24 +1,38 @@
 // A run: the sender's handle on a task that was sent. SendManyError is here because it holds runs.
+import { randomUUID } from "node:crypto";
 import { BatonError, type Duration, invalid, ResultExpired, TaskCancelled, TaskFailed, TimeoutError } from "../values/errors.js";
 import { type IfKnown, type Json, type Warn, warnOfLargeIntegers } from "../values/json.js";
 import type { Status, TaskInfo } from "../values/records.js";
 import { shareClasses } from "../values/shared.js";
 import { checkName, checkOptions, fromStored, now, seconds, toStoredJson } from "../values/values.js";
 import { type Followed, follow, type News, unlessAborted } from "./follow.js";
+import { readState, type WorkflowAccess } from "./state.js";
 
 const SIGNAL_BYTES_MAX = 1024;
+const MESSAGE_BYTES_MAX = 4096;
 
 export type WaitOptions = { timeout?: Duration | undefined };
 export type FollowOptions = WaitOptions & { signal?: AbortSignal | undefined };
 
+/** All repetitions of a message have the same `id`. With `starts`, its sender starts another workflow if this one refuses it. */
+export type Message = { id: string; name: string; json: string; starts?: boolean };
+
+export function newMessage(name: string, value: unknown = true): Message {
+  return { id: randomUUID(), name: checkName(name), json: toStoredJson(value, "the message's value", MESSAGE_BYTES_MAX) };
+}
+
 /** What a run needs of a broker. */
-export interface TaskAccess {
+export interface TaskAccess extends WorkflowAccess {
   readonly warn: Warn;
+  readonly sendTimeout: number;
   /** With `wait`, even 0, the log may be left out. */
   info(id: string, wait?: number): Promise<TaskInfo>;
   ended(id: string, timeout: number, withResult: boolean): Promise<TaskInfo>;
   news(id: string, cursor: string, timeout?: number, signal?: AbortSignal): Promise<News>;
-  signal(id: string, name: string, json: string): Promise<void>;
+  /** Returns false if the signal has another value already. */
+  signal(id: string, name: string, json: string): Promise<boolean>;
+  message(id: string, message: Message): Promise<void>;
+  requestCancel(id: string): Promise<void>;
   cancel(id: string): Promise<void>;
   find(queue: string, key: string): Promise<string | undefined>;
   /** Like `find`, but waits for the task to appear. */
@@ -52,20 +66,46 @@ export class Run<Result = unknown> {
     return (await this.info()).status;
   }
 
-  /** Cancels the task, or the `latest` task that has replaced it. */
-  async cancel(): Promise<void> {
-    for (let id: string | undefined = await this.#find(); id !== undefined; id = await this.#replacementOf(id)) {
-      await this.#broker.cancel(id);
-    }
+  /** Cancels the task at once, or the `latest` task that has replaced it. A workflow does not get to clean up. */
+  cancel(): Promise<void> {
+    return this.#withEachReplacement((id) => this.#broker.cancel(id));
   }
 
-  /** Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet. */
-  async signal(name: string, value: unknown = true): Promise<void> {
+  /** Asks a workflow to stop: its open wait or its next step throws CancelRequested, and it may clean up. Returns without waiting. */
+  requestCancel(): Promise<void> {
+    return this.#withEachReplacement((id) => this.#broker.requestCancel(id));
+  }
+
+  /**
+   * Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet.
+   * Returns false if the signal has another value already, so that this one is ignored.
+   */
+  async signal(name: string, value: unknown = true): Promise<boolean> {
     const json = toStoredJson(value, "the signal's value", SIGNAL_BYTES_MAX);
     if (json === "null") throw invalid("a signal's value cannot be null, which is what job.wait() returns at its timeout");
+    return this.#deliver((id) => this.#broker.signal(id, checkName(name), json));
+  }
+
+  /** Adds a message to the workflow's inbox. Each `job.receive(name)` takes the next message of that name. */
+  async message(name: string, value: unknown = true): Promise<void> {
+    const message = newMessage(name, value);
+    await this.#deliver((id) => this.#broker.message(id, message));
+  }
+
+  /** What the workflow has last given to `job.setState()` and saved, or null. It can be read for as long as the task is kept. */
+  async state<State = unknown>(): Promise<State | null> {
+    return (await readState(this.#broker, await this.#find())) as State | null;
+  }
+
+  async #withEachReplacement(action: (id: string) => Promise<void>): Promise<void> {
+    for (let id: string | undefined = await this.#find(); id !== undefined; id = await this.#replacementOf(id)) await action(id);
+  }
+
+  /** Sends something to the task, or to the `latest` task that has replaced it. */
+  async #deliver<T>(send: (id: string) => Promise<T>): Promise<T> {
     for (let id: string | undefined = await this.#find(); ;) {
       try {
-        return await this.#broker.signal(id, checkName(name), json);
+        return await send(id);
       } catch (error) {
         id = error instanceof BatonError && error.code === "conflict" ? await this.#replacementOf(id) : undefined;
         if (!id) throw error;

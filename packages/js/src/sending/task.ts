@@ -1,7 +1,8 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
 import { type Duration, invalid } from "../values/errors.js";
-import type { NewTask } from "../values/records.js";
+import type { Claim, NewTask } from "../values/records.js";
 import { checkOptions, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
+import type { MessageOptions } from "./by-key.js";
 import type { Run } from "./run.js";
 
 interface Options {
@@ -97,6 +98,10 @@ export interface Task<Input, Result> {
   sendMany(inputs: Iterable<Input>, options?: SendOptions): Promise<Run<Result>[]>;
   /** Prepares a call for `app.sendMany`, `job.spawn` or `job.gather`. */
   call(...args: Arguments<Input>): Call<Result>;
+  /** Like `run.signal()`, for the run that was sent with this `key`. Throws the code `not_found` if there is none. */
+  signal(key: string, name: string, value?: unknown): Promise<boolean>;
+  /** Like `run.message()`, for the run that was sent with this `key`. With `start`, it first starts a run unless one is going on. */
+  message(key: string, name: string, value?: unknown, options?: MessageOptions<Input>): Promise<Run<Result>>;
   /** The same task with other default options. */
   options(options: SendOptions): Task<Input, Result>;
 }
@@ -132,6 +137,11 @@ export function mergeOptions(defaults: SendOptions, options?: SendOptions): Send
   }
   const { at: _at, delay: _delay, ...untimed } = defaults;
   return { ...("at" in given || "delay" in given ? untimed : defaults), ...given };
+}
+
+/** Parents that fill their queue must not keep their own children out of it. Only a cluster that gives claims a uid knows the option. */
+export function overLimitFor(parent: Claim, { queue = "default" }: SendOptions): { overLimit?: true } {
+  return parent.uid && queue === parent.queue ? { overLimit: true } : {};
 }
 
 export function encode({ name, input, options }: Call): NewTask {

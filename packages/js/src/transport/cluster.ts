@@ -28,6 +28,14 @@ export const CLOSED: Problem = { code: "closed", detail: "the app is closed" };
 export type Manager = { readonly url: URL; idle: Connection[]; avoidUntil: number };
 type Listed = { name: string; up: boolean; page?: string; drain?: string };
 export type Answer<T> = { value: T; problem?: undefined } | { value?: undefined; problem: Problem };
+type AskOptions = {
+  timeout?: number;
+  /** Names what the request stores, if a repetition would store it again. The request is then not repeated after a doubtful try. */
+  once?: string;
+  /** Names what the request stores, if the cluster recognises a repetition of this request, but not of the user's call. */
+  deduplicated?: string;
+  signal?: AbortSignal;
+};
 
 export class Cluster {
   current: Manager;
@@ -110,8 +118,10 @@ export class Cluster {
       if (now() - (manager.idle.at(-1)?.usedAt ?? Infinity) > 0.01) await nextTurn().then(nextTurn);
       if (this.closed) return { problem: CLOSED };
       connection = this.#connectionTo(manager);
-      const { status, text } = await connection.exchange(request, patience);
+      const { status, bytes } = await connection.exchange(request, patience);
       if (connection.usable) manager.idle.push(connection);
+      if (request.binary && status < 300) return { value: bytes as T };
+      const text = bytes.toString();
       const body = status === 204 ? {} : fromStored(text);
       const needed = MEMBERS.find(([, path]) => path.test(request.path))?.[0];
       const isValue = status < 300 && isRecord(body) && (!needed || needed in (body as object));
@@ -163,9 +173,10 @@ export class Cluster {
     return { problem: { ...problem, retryable: false, cause: "wrong_address", hint: "check BATON_URL and BATON_TLS_DIR" } };
   }
 
-  /** Tries until there is an answer. With `once`, which names what the request stores, it never stores that twice. */
-  async ask<T>(request: Request, { timeout, once, signal }: { timeout?: number; once?: string; signal?: AbortSignal } = {}): Promise<T> {
+  /** Tries until there is an answer. */
+  async ask<T>(request: Request, { timeout, once, deduplicated, signal }: AskOptions = {}): Promise<T> {
     const retries = new Retries(this.settings, timeout);
+    let mayBeStored = false;
     return this.#turns.take(timeout ?? this.settings.sendTimeout, async () => {
       for (;;) {
         signal?.throwIfAborted();
@@ -174,8 +185,12 @@ export class Cluster {
         // Only numbered sends tell whether they stored anything, so any other write that broke off is in doubt.
         const inDoubt = problem.retryable && !problem.unreached && problem.code !== "retry_later";
         if (once && (inDoubt || problem.outcomeUnknown)) throw new OutcomeUnknown(once, problem.detail, causeOf(problem));
-        if (this.closed) throw errorOf(CLOSED);
-        if (!problem.retryable || !(await retries.pause(problem))) throw errorOf(problem);
+        mayBeStored ||= Boolean(inDoubt || problem.outcomeUnknown);
+        const isOpen = problem.retryable || (deduplicated && problem.outcomeUnknown);
+        if (!this.closed && isOpen && (await retries.pause(problem))) continue;
+        if (deduplicated && mayBeStored && (isOpen || this.closed))
+          throw new OutcomeUnknown(deduplicated, problem.detail, causeOf(problem));
+        throw errorOf(this.closed ? CLOSED : problem);
       }
     });
   }

@@ -11,6 +11,8 @@ const CONNECT_TIMEOUT = 2;
 const IDLE_TIMEOUT = 30;
 const UPLOAD_BYTES_PER_SECOND_MIN = 256 << 10;
 const RESPONSE_BYTES_MAX = 64 << 20;
+/** The newest format of saved steps that this package reads. A worker that does not send it gets no task with such steps. */
+const SAVED_STEPS = "Baton-Saved-Steps: 2\r\n";
 /** Harmless greetings, and the answers that identify a server. Redis and memcached come first, because they ignore some of the others. */
 const GREETINGS = Object.entries({
   "PING\r\n\r\n": { "^(\\+PONG|-(NOAUTH|NOPERM|DENIED|LOADING) )": "Redis or Valkey", "^ERROR\r\n": "memcached" },
@@ -26,9 +28,11 @@ export interface Request {
   wait?: number;
   /** Sent as `Baton-From-Handler`. */
   fromHandler?: boolean;
+  /** The answer is bytes, and not a JSON object. */
+  binary?: boolean;
 }
 
-type Response = { status: number; text: string };
+type Response = { status: number; bytes: Buffer };
 
 /** The first bytes of an answer are those of another protocol. */
 export class NotHttp extends Error {}
@@ -68,7 +72,7 @@ export class Connection {
   constructor(url: URL, settings: Settings, onClose: () => void) {
     const { bearer, ...certificates } = readCredentials(settings);
     const authorization = bearer ? `Authorization: Bearer ${bearer}\r\n` : "";
-    this.#headers = `Host: ${url.host}\r\n${authorization}Content-Type: application/json\r\n`;
+    this.#headers = `Host: ${url.host}\r\n${authorization}Content-Type: application/json\r\n${SAVED_STEPS}`;
     this.#prefix = url.pathname;
     const tls = url.protocol === "https:";
     const address = addressOf(url);
@@ -168,7 +172,7 @@ class ResponseReader {
     if (/\ntransfer-encoding:.*chunked/.test(head)) yield* this.#chunks();
     else yield* this.#bodyBytes(Number(length ?? Infinity));
     this.keepAlive = head.startsWith("http/1.1") && !/\nconnection:.*close/.test(head) && !this.#unread.length;
-    return { status, text: Buffer.concat(this.#body).toString() };
+    return { status, bytes: Buffer.concat(this.#body) };
   }
 
   *#chunks(): Generator<undefined, void> {

@@ -123,8 +123,8 @@ export type Ending =
   | { op: "complete"; result?: string; resultType?: string; news?: number }
   // `withheld` stands in for a reason that must not be stored. The report of the failure removes it.
   | { op: "fail"; reason: string; withheld?: string; delay?: number; dead?: boolean; cutOff?: boolean; cancelled?: boolean }
-  // `memoryFull` is only for the keeper, which removes it.
-  | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean } & Wait & Partial<Save>);
+  // `memoryFull` is only for the keeper, which removes it. `pausesTest` is only for `app.testing()`, which leaves the delay to its next drain.
+  | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean; pausesTest?: boolean } & Wait & Partial<Save>);
 
 export type Update =
   { op: "log"; text: string; stream?: "stderr" } | { op: "progress"; percent: number; text?: string } | ({ op: "checkpoint" } & Save);
