@@ -1,19 +1,21 @@
-"""A task that was sent: its status, its result, and signalling or cancelling it."""
+"""A task that was sent: its status, state and result, and signalling, messaging or cancelling it."""
 
 import base64
 import json
 import math
-from collections.abc import AsyncGenerator, Generator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Generator
 from dataclasses import dataclass, field
 from time import monotonic
 from typing import Any, Generic, cast
 
 from ..errors import BatonError, ResultExpired, TaskCancelled, TaskFailed, TimeoutError, Unreachable, from_problem, invalid
-from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
+from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
 from ..values import Duration, Object, check_name, encode, seconds
 from ..values.typed import Reader
 from .backend import ENDED, Backend
 from .call import R
+from .message import Message
+from .state import read_state
 
 _SIGNAL_BYTES_MAX = 1024
 _LOOKS_PER_SECOND = 250  # Shared by the waits of one event loop that get no long poll.
@@ -54,17 +56,41 @@ class Run(Generic[R]):
 
     def cancel(self) -> None:
         """Cancels the task, or the task that has replaced it. If it is running, its handler sees `job.lost` within a second."""
-        block(self._cancel(BLOCKING))
+        block(self._cancel(BLOCKING, self._backend.cancel))
 
     async def cancel_async(self) -> None:
-        await self._cancel(ASYNC)
+        await self._cancel(ASYNC, self._backend.cancel)
 
-    def signal(self, name: str, value: object = True) -> None:
-        """Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet."""
-        block(self._signal(BLOCKING, name, value))
+    def request_cancel(self) -> None:
+        """Asks a workflow to end. Its handler gets CancelRequested at its open wait or its next step, and may clean up."""
+        block(self._cancel(BLOCKING, self._backend.request_cancel))
 
-    async def signal_async(self, name: str, value: object = True) -> None:
-        await self._signal(ASYNC, name, value)
+    async def request_cancel_async(self) -> None:
+        await self._cancel(ASYNC, self._backend.request_cancel)
+
+    def signal(self, name: str, value: object = True) -> bool:
+        """Sends the value that `job.wait(name)` returns. The task keeps the first signal of each name, even if it does not wait yet.
+
+        Returns False if the signal has another value already, so that this one is ignored.
+        """
+        return block(self._signal(BLOCKING, name, value))
+
+    async def signal_async(self, name: str, value: object = True) -> bool:
+        return await self._signal(ASYNC, name, value)
+
+    def message(self, name: str, value: object = True) -> None:
+        """Adds a message to the workflow's inbox, from which each `job.receive(name)` takes the next."""
+        block(self._message(BLOCKING, Message(name, value)))
+
+    async def message_async(self, name: str, value: object = True) -> None:
+        await self._message(ASYNC, Message(name, value))
+
+    def state(self) -> Any:
+        """Returns what the workflow has last saved with `job.set_state()`, or None."""
+        return block(read_state(BLOCKING, self._backend, block(self._find(BLOCKING))))
+
+    async def state_async(self) -> Any:
+        return await read_state(ASYNC, self._backend, await self._find(ASYNC))
 
     def wait(self, timeout: Duration | None = None) -> None:
         """Returns when the task, or the task that has replaced it, has succeeded. Raises TaskFailed, TaskCancelled or TimeoutError."""
@@ -133,23 +159,29 @@ class Run(Generic[R]):
         self.id = found
         return found
 
-    async def _signal(self, waiter: Waiter, name: str, value: object) -> None:
+    async def _signal(self, waiter: Waiter, name: str, value: object) -> bool:
         if value is None:
             raise invalid("a signal's value cannot be None, which is what job.wait() returns at its timeout")
         value = json.loads(encode(value, "the signal's value", _SIGNAL_BYTES_MAX))
-        task_id: str | None = await self._find(waiter)
-        while task_id:
+        return await self._tell(waiter, lambda task_id: self._backend.signal(waiter, task_id, check_name(name), value))
+
+    async def _message(self, waiter: Waiter, message: Message) -> None:
+        await self._tell(waiter, lambda task_id: message.post(waiter, self._backend, task_id))
+
+    async def _tell(self, waiter: Waiter, request: Callable[[str], Awaitable[T]]) -> T:
+        """Makes a request of the task, or of the task that has replaced it."""
+        task_id = await self._find(waiter)
+        while True:
             try:
-                await self._backend.signal(waiter, task_id, check_name(name), value)
-                return
+                return await request(task_id)
             except BatonError as error:
-                if error.code != "conflict" or not (task_id := await self._replacement_of(waiter, task_id)):
+                if error.code != "conflict" or not (task_id := await self._replacement_of(waiter, task_id) or ""):
                     raise
 
-    async def _cancel(self, waiter: Waiter) -> None:
+    async def _cancel(self, waiter: Waiter, cancel: Callable[[Waiter, str], Awaitable[None]]) -> None:
         task_id: str | None = await self._find(waiter)
         while task_id:
-            await self._backend.cancel(waiter, task_id)
+            await cancel(waiter, task_id)
             task_id = await self._replacement_of(waiter, task_id)
 
     async def _replacement_of(self, waiter: Waiter, task_id: str) -> str | None:

@@ -9,12 +9,15 @@ import json
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
+from time import monotonic
 from typing import Any, Generic, Literal, ParamSpec, TypedDict, Unpack
 
-from ..errors import invalid
-from ..transport.waiting import ASYNC, BLOCKING, block
+from ..errors import BatonError, invalid
+from ..transport.cluster import pause_after
+from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
 from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
 from .call import Call, Parent, R, child_fields
+from .message import Message
 from .parameters import Parameters
 from .run import Run
 from .sender import Sender
@@ -69,6 +72,11 @@ def _sort_fields(fields: Object) -> Object:
     """Array indexes come first and by their value, as they must in JavaScript."""
     indexes = {name: int(name) for name in fields if re.fullmatch("0|[1-9][0-9]{0,9}", name) and int(name) < 2**32 - 1}
     return {name: fields[name] for name in sorted(fields, key=lambda name: (indexes.get(name, 2**32), name))}
+
+
+def _sorted(payload: str) -> str:
+    """The cluster compares the payloads of one key byte by byte."""
+    return encode(json.loads(payload, object_hook=_sort_fields)).decode()
 
 
 def to_fields(options: Mapping[str, Any]) -> Object:
@@ -142,10 +150,63 @@ class Task(Generic[P, R]):
     async def send_many_async(self, arguments: Iterable[Mapping[str, Any]]) -> list[Run[R]]:
         return await self._sender.send(ASYNC, [self._bind((), each) for each in arguments], many=True)
 
+    def signal(self, key: str, name: str, value: object = True) -> bool:
+        """Like `run.signal()`, for the task that was sent with this key."""
+        return block(self._known(BLOCKING, key)).signal(name, value)
+
+    async def signal_async(self, key: str, name: str, value: object = True) -> bool:
+        return await (await self._known(ASYNC, key)).signal_async(name, value)
+
+    def message(self, key: str, name: str, value: object = True, *, start: Call[R] | None = None) -> Run[R]:
+        """Like `run.message()`, for the workflow that was sent with this key. Returns its run.
+
+        If no such workflow is running, the call `start` is first sent with the key. The message then reaches a workflow that can read it,
+        even if the earlier one ends at that moment.
+        """
+        if start:
+            return block(self._start_with(BLOCKING, key, Message(name, value), start))
+        (run := block(self._known(BLOCKING, key))).message(name, value)
+        return run
+
+    async def message_async(self, key: str, name: str, value: object = True, *, start: Call[R] | None = None) -> Run[R]:
+        if start:
+            return await self._start_with(ASYNC, key, Message(name, value), start)
+        await (run := await self._known(ASYNC, key)).message_async(name, value)
+        return run
+
+    async def _find(self, waiter: Waiter, queue: str, key: str) -> Run[R] | None:
+        if not (isinstance(key, str) and key):
+            raise invalid(f"a task's key must be a string that is not empty, not {key!r}")
+        found = await self._sender.backend.find(waiter, queue, key)
+        return Run(self._sender.backend, found, _read=self.parameters.read_result) if found else None
+
+    async def _known(self, waiter: Waiter, key: str) -> Run[R]:
+        if run := await self._find(waiter, queue := self.rest_fields.get("queue", "default"), key):
+            return run
+        raise BatonError(f"the queue {queue!r} has no task with the key {key!r}", code="not_found")
+
+    async def _start_with(self, waiter: Waiter, key: str, message: Message, start: Call[R]) -> Run[R]:
+        """A workflow that refuses the message has given up its key, so the next send makes a new one."""
+        if not isinstance(start, Call) or start.options.get("tx") is not None:
+            raise invalid(f"start must be a call without tx, such as {self.name}.call(...)")
+        start = start.copy({"key": key}, requestId=key)
+        start.payload = _sorted(start.payload)
+        deadline, failures = monotonic() + self._sender.backend.cluster.timeout, 0
+        while True:
+            run = await self._find(waiter, start.queue, key)
+            try:
+                run = run or (await self._sender.send(waiter, [start.copy()]))[0]
+                await message.post(waiter, self._sender.backend, run.id, starts=True)
+                return run
+            except BatonError as error:  # A send has a conflict if somebody else has just used the key with other arguments.
+                if error.code not in (("conflict", "not_found") if run else ("conflict",)) or monotonic() >= deadline:
+                    raise
+            await waiter.sleep(pause_after(failures) if failures else 0)
+            failures += 1
+
     def _bind(self, args: Sequence[object], kwargs: Mapping[str, object]) -> Call[R]:
         arguments, positional = self.parameters.bind(args, kwargs)
         payload = encode(arguments, f"the arguments of {self.name!r}").decode()
-        if "requestId" in self.rest_fields:  # The cluster compares the payloads of one key byte by byte.
-            payload = encode(json.loads(payload, object_hook=_sort_fields)).decode()
+        payload = _sorted(payload) if "requestId" in self.rest_fields else payload
         return Call(self.name, payload, self.given_options, dict(self.rest_fields.get("headers", {})), self.rest_fields,
                     positional, self.parameters.read_result)
