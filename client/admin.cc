@@ -92,6 +92,26 @@ void Admin::signal(TaskId, Signal, Duration, Callback<TaskState> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot send signals"));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
+void Admin::set_signal(TaskId, Signal, Duration, Callback<ActOutcome> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot send signals"));
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
+void Admin::send_message(TaskId, TaskMessage, Duration, Callback<ActOutcome> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot send messages"));
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep it
+void Admin::task_workflow(TaskId, Token, Duration, Callback<WorkflowInfo> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read workflows"));
+}
+
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep it
+void Admin::checkpoint_piece(TaskId, std::uint64_t, Token, Duration, Callback<std::string> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read workflows"));
+}
+
 Result<TaskState> Admin::signal(TaskId id, Signal sent, Duration timeout) {
   return wait_for<TaskState>(
       [&](auto done) { signal(id, std::move(sent), timeout, std::move(done)); });

@@ -25,6 +25,7 @@
 #include "common/base/status.h"
 #include "common/base/task_signal.h"
 #include "common/base/time.h"
+#include "common/base/workflow_values.h"
 
 namespace baton::client {
 
@@ -66,7 +67,8 @@ class Admin {
 
   // Applies `action` to 1 to 1,024 tasks and returns one outcome per task, in order. Any other
   // number of tasks fails with invalid_argument. `reason` is shown to people and is truncated to
-  // 1,024 bytes. Migrations and signals have their own calls; here they fail with invalid_argument.
+  // 1,024 bytes. Migrations, signals and messages have their own calls; here they fail with
+  // invalid_argument.
   //
   // Repeating an action is safe. If the client had to retry after a lost answer, it reports ok for
   // each task that is already in the state that the action leads to.
@@ -190,7 +192,8 @@ class Admin {
   // name, so repeating it is safe. Fails with conflict if the task is done or cancelled; after a retry,
   // the first try may have let it finish. Needs feature level 7.
   virtual void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done);
-  // Returns the checkpoint that was saved last. Fails with not_found if there is none.
+  // Returns the checkpoint that was saved last. Fails with not_found if there is none. Of a checkpoint
+  // in pieces, this is only the first: see checkpoint_piece().
   virtual void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done);
   // Sets, pauses, resumes or removes a schedule. The last three read only its name. Repeating a change
   // is safe; after a retry, `changed` and `created` describe the last try. Needs feature level 7.
@@ -217,6 +220,20 @@ class Admin {
   // that keeps the most loses its oldest, also those that it has now. Needs feature level 8.
   virtual void set_finished_max(std::uint64_t finished_max, Duration timeout,
                                 Callback<CenterInfo> done);
+  // Like signal(), but the outcome also tells whether the value was ignored.
+  virtual void set_signal(TaskId task, Signal signal, Duration timeout, Callback<ActOutcome> done);
+  // Adds a message to the task's inbox. Repeating it with the same id is safe for 15 minutes. Fails with
+  // retry_later if the inbox is full, and with conflict if the task has ended. This and the next two need
+  // feature level 8.
+  virtual void send_message(TaskId task, TaskMessage message, Duration timeout,
+                            Callback<ActOutcome> done);
+  // Returns the task's inbox and the sizes of its checkpoint's pieces. If a token is given, this and the
+  // next fail with claim_superseded unless that claim is current.
+  virtual void task_workflow(TaskId task, Token token, Duration timeout,
+                             Callback<WorkflowInfo> done);
+  // Returns the checkpoint from `offset` to the end of the piece that has this byte, and nothing past its end.
+  virtual void checkpoint_piece(TaskId task, std::uint64_t offset, Token token, Duration timeout,
+                                Callback<std::string> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);

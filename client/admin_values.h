@@ -42,6 +42,7 @@ struct ActOutcome {
   // center did not answer in time.
   Status status;
   TaskState state = TaskState::kNone;  // the state after the action
+  bool ignored = false;                // the task already had this signal with another value
 };
 
 // Returns the code's name, such as "finished" or "no_consumer".

@@ -56,6 +56,8 @@ struct Delivery {
   std::vector<Signal> signals{};
   std::uint32_t attempt_limit = 0;  // only for claims over REST, from feature level 8
   std::uint64_t uid_base = 0;       // see uid()
+  // Not 0 for a task of `app.workflow`, whose checkpoint is not delivered: see Admin::checkpoint_piece().
+  std::uint32_t checkpoint_pieces = 0;
 
   // Returns the identity to deduplicate by. Unlike `task`, it is not repeated in another cluster. It is the
   // same in all attempts, also after a restore. Empty if the cluster is below feature level 8.
@@ -115,6 +117,7 @@ struct OperationResult {
   // True if `status` is ok and the task is finished, but the cluster has forgotten which claim
   // finished it.
   bool finished_unknown = false;
+  std::uint64_t news = 0;  // only after a workflow has saved a piece over REST
 };
 using OperationCallback = std::function<void(const OperationResult&)>;
 

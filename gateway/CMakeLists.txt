@@ -15,6 +15,7 @@ add_library(baton_http STATIC
   http/api/input.cc
   http/api/json_reader.cc
   http/api/acts.cc
+  http/api/inbox.cc
   http/api/claim_operations.cc
   http/api/claiming.cc
   http/api/claims.cc

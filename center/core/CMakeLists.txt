@@ -34,6 +34,7 @@ add_library(baton_center_core STATIC
   queries/ledger_names.cc
   queries/ledger_newest.cc
   queries/ledger_views.cc
+  queries/ledger_workflows.cc
   decisions/line_choice.cc
   tables/line_table.cc
   tables/log_table.cc
@@ -71,10 +72,12 @@ add_library(baton_center_core STATIC
   tasks/task_sieve.cc
   tasks/task_view.cc
   tables/title_table.cc
+  tables/workflow_table.cc
   tasks/transition.cc
   audit/transition_rules.cc
   commands/void_credit.cc
   tasks/waiting.cc
+  decisions/inbox.cc
   decisions/workflows.cc)
 add_library(baton::center_core ALIAS baton_center_core)
 target_link_libraries(baton_center_core PUBLIC baton::base PRIVATE baton::warnings)

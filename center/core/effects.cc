@@ -132,6 +132,12 @@ std::string_view to_string(Cause cause) {
       return "steps_lost";
     case Cause::kDeadTooLong:
       return "dead_too_long";
+    case Cause::kMessage:
+      return "message";
+    case Cause::kCancelRequested:
+      return "cancel_requested";
+    case Cause::kCleanedUp:
+      return "cleaned_up";
   }
   return "unknown";
 }

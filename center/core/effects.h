@@ -63,6 +63,7 @@ struct CreatedOutcome {
 struct ActedItem {
   Status status;
   TaskState state = TaskState::kNone;  // the task's state after the action
+  bool ignored = false;                // the task already had this signal with another value
 };
 
 struct ActOutcome {
@@ -133,10 +134,13 @@ enum class Cause : std::uint8_t {
   kPostponed = 45,        // its holder has given it back for a while
   kSuspended = 46,    // its holder has given it back to wait for a time, a signal or its children
   kSignal = 47,       // no change: it has received a signal
-  kSignalled = 48,    // the signal that it waited for has come
+  kSignalled = 48,    // the signal that it waited for has come, or any news for a workflow
   kReplaced = 49,     // cancelled: a later task with the option `latest` has its key
   kStepsLost = 50,    // dead: the checkpoint with its steps is lost
   kDeadTooLong = 51,  // cancelled: discarded because of its queue's discard_dead_after
+  kMessage = 52,      // no change: it has received a message
+  kCancelRequested = 53,  // no change: it was asked to clean up and end
+  kCleanedUp = 54,        // cancelled: its holder has followed that request
 };
 std::string_view to_string(Cause cause);
 
@@ -214,7 +218,7 @@ struct NewOutput {
   friend bool operator==(const NewOutput&, const NewOutput&) = default;
 };
 
-// The signal that a transition with Cause::kSignal gave to one of its tasks.
+// The name of what a transition with Cause::kSignal or Cause::kMessage gave to one of its tasks.
 struct NewSignal {
   std::uint64_t transition = 0;  // its index in the entry
   TaskId task;

@@ -184,6 +184,12 @@ class Ledger {
   // reconnected and may have missed grants.
   [[nodiscard]] SessionView resync(SessionId session, ConnEpoch conn_epoch, Incarnation manager,
                                    GrantNumber last_number) const;
+  // Returns the parts of the task's checkpoint in order: its pieces, or the whole as one, or none.
+  [[nodiscard]] std::vector<Piece> checkpoint_pieces(TaskId task) const;
+  // Returns what a workflow's worker reads, as of `later` after the last entry. REQUIRES: find() finds the task.
+  [[nodiscard]] WorkflowInfo workflow(TaskId task, Millis later) const;
+  // Returns the queue that remembers an idempotency key of the task, even of a forgotten one.
+  [[nodiscard]] QueueId queue_of_key(TaskId task) const;
   // Decides whether a manager must keep a result, a checkpoint or a chunk of a log.
   [[nodiscard]] SettleVerdict settle(TaskId task, Token token, RecordKind kind, ShardId shard,
                                      Lsn lsn) const;

@@ -22,6 +22,12 @@ using client::ConsumerPage;
 using client::ExplainCode;
 using client::TaskFilter;
 
+// A piece of a checkpoint.
+struct Piece {
+  ResultPlace place;
+  Token token;  // of the claim that saved it
+};
+
 // A task as of the last entry, however old that is. The ledger leaves `manager`, `has_result`
 // and `result_bytes` unset; the service fills them in when it answers a client.
 struct TaskView : client::TaskInfo {

@@ -56,8 +56,9 @@ void CommandService::on_commands(v1::ChannelCommands&& request, std::size_t byte
       encode_outcome(withheld.outcome(), outcome);
       continue;
     }
-    // A late copy of a signal undoes nothing, since the first of each name wins.
-    if (admitted.ok() && command.has_act_on() && command.act_on().action() != v1::SIGNAL) {
+    // A late copy of a signal or message undoes nothing, since the first of each name or id wins.
+    const v1::TaskAction action = command.act_on().action();
+    if (admitted.ok() && command.has_act_on() && action != v1::SIGNAL && action != v1::MESSAGE) {
       admitted = order_.admit(request.stamp(), subjects_of_act(command.act_on()));
       if (!admitted.ok()) commands->answer.set_revision(order_.revision());
     }

@@ -28,7 +28,7 @@ Withheld Withheld::from(v1::Command& command, const Ledger& ledger, Gate& gate) 
   return withheld;
 }
 
-// An unknown task may be reported before the act is applied. A forgotten one cannot change.
+// An unknown task may be reported before the act is applied. A forgotten one can only lose its key.
 void Withheld::take_from(v1::ActOn& act, const Ledger& ledger, Gate& gate) {
   const Caller caller = gate.named(act.user());
   const Permit permit = permit_for(act.action());
@@ -36,7 +36,9 @@ void Withheld::take_from(v1::ActOn& act, const Ledger& ledger, Gate& gate) {
   const std::vector<TaskId> tasks = from_wire<std::vector<TaskId>>(act.task());
   act.clear_task();
   for (std::size_t i = 0; i < tasks.size(); ++i) {
-    const std::string_view queue = ledger.queue_name(ledger.queue_of(tasks[i]));
+    QueueId id = ledger.queue_of(tasks[i]);
+    if (!id && act.task_message().starts()) id = ledger.queue_of_key(tasks[i]);
+    const std::string_view queue = ledger.queue_name(id);
     Status status = queue.empty() ? ledger.find(tasks[i]).status()
                                   : gate.check(caller, permit, tasks[i], queue);
     if (status.ok()) {

@@ -215,6 +215,8 @@ Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(wire.percent() <= 100, "operation: percent over 100"));
   BATON_RETURN_IF_ERROR(
       check(wire.progress().size() <= kTaskTextBytesMax, "operation: progress too long"));
+  if (wire.has_workflow())
+    BATON_RETURN_IF_ERROR(validate_workflow_options(from_wire<WorkflowOptions>(wire.workflow())));
   return wire.signal().empty() ? Status() : validate_signal_name(wire.signal());
 }
 
@@ -292,12 +294,14 @@ Status check_fields(const v1::SetQueue& wire) {
 }
 
 Status check_fields(const v1::ActOn& wire) {
-  BATON_RETURN_IF_ERROR(check(wire.action() >= v1::CANCEL && wire.action() <= v1::FORCE_REDRIVE,
+  BATON_RETURN_IF_ERROR(check(wire.action() >= v1::CANCEL && wire.action() <= v1::REQUEST_CANCEL,
                               "act_on: unknown action"));
   BATON_RETURN_IF_ERROR(
       check(wire.task_size() >= 1 && wire.task_size() <= static_cast<int>(kBatchItemsMax),
             "act_on: needs 1 to 1024 tasks"));
   BATON_RETURN_IF_ERROR(check(wire.reason().size() <= kReasonBytesMax, "act_on: reason too long"));
+  if (wire.action() == v1::MESSAGE)
+    return validate_message(from_wire<TaskMessage>(wire.task_message()));
   return wire.action() == v1::SIGNAL ? validate_signal(from_wire<Signal>(wire.signal())) : Status();
 }
 

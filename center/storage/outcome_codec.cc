@@ -71,6 +71,7 @@ void encode(const ActOutcome& outcome, v1::Outcome* out) {
     v1::ActedItem* item = wire->add_item();
     set_status(from.status, item);
     item->set_state(static_cast<v1::TaskState>(from.state));
+    item->set_ignored(from.ignored);
   }
 }
 

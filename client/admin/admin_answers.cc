@@ -285,8 +285,8 @@ std::vector<ActOutcome> read_act_outcomes(const std::vector<TaskId>& tasks,
                                           const std::vector<v1::ActedRun>& runs) {
   std::vector<ActOutcome> outcomes;
   for (std::size_t i = 0; i < runs.size(); ++i) {
-    outcomes.push_back(
-        {tasks[i], status_from_wire(runs[i]), task_state_from_wire(runs[i].state())});
+    outcomes.push_back({tasks[i], status_from_wire(runs[i]), task_state_from_wire(runs[i].state()),
+                        runs[i].ignored()});
   }
   return outcomes;
 }

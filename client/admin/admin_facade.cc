@@ -118,11 +118,29 @@ void AdminFacade::task_content(TaskId task, std::uint32_t bytes_max, Duration ti
 }
 
 void AdminFacade::task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done) {
+  checkpoint_piece(task, 0, Token(), timeout, std::move(done));
+}
+
+void AdminFacade::checkpoint_piece(TaskId task, std::uint64_t offset, Token token, Duration timeout,
+                                   Callback<std::string> done) {
   v1::Query query;
   query.mutable_task_checkpoint()->set_task(task.value());
+  query.mutable_task_checkpoint()->set_offset(offset);
+  query.mutable_task_checkpoint()->set_token(token.value());
   ask<std::string>(
       std::move(query), timeout, std::move(done),
       [](const v1::Answer&, std::string_view payload) { return std::string(payload); });
+}
+
+void AdminFacade::task_workflow(TaskId task, Token token, Duration timeout,
+                                Callback<WorkflowInfo> done) {
+  v1::Query query;
+  query.mutable_task_workflow()->set_task(task.value());
+  query.mutable_task_workflow()->set_token(token.value());
+  ask<WorkflowInfo>(std::move(query), timeout, std::move(done),
+                    [](const v1::Answer& answer, std::string_view) {
+                      return baton::from_wire<WorkflowInfo>(answer.workflow());
+                    });
 }
 
 void AdminFacade::task_log(LogRequest request, Duration timeout, Callback<LogPage> done) {
@@ -155,22 +173,50 @@ void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string 
     return refuse("an action takes 1 to 1,024 tasks");
   if (is_migration(action)) return refuse("use migrate() to migrate a task");
   if (action == TaskAction::kSignal) return refuse("use signal() to send a signal");
+  if (action == TaskAction::kMessage) return refuse("use send_message() to send a message");
   reason.resize(utf8_cut(reason, kReasonBytesMax).size());
   send_act({action, std::move(tasks), std::move(reason)}, timeout, std::move(done));
 }
 
 void AdminFacade::signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) {
-  if (const Status valid = validate_signal(signal); !valid.ok()) {
+  set_signal(task, std::move(signal), timeout,
+             [done = std::move(done)](const Result<ActOutcome>& acted) {
+               acted.ok() ? done(acted.value().state) : done(acted.status());
+             });
+}
+
+void AdminFacade::set_signal(TaskId task, Signal signal, Duration timeout,
+                             Callback<ActOutcome> done) {
+  const Status valid = validate_signal(signal);
+  act_on_one(
+      valid,
+      {.action = TaskAction::kSignal, .tasks = {task}, .reason = {}, .signal = std::move(signal)},
+      timeout, std::move(done));
+}
+
+void AdminFacade::send_message(TaskId task, TaskMessage message, Duration timeout,
+                               Callback<ActOutcome> done) {
+  const Status valid = validate_message(message);
+  act_on_one(valid,
+             {.action = TaskAction::kMessage,
+              .tasks = {task},
+              .reason = {},
+              .message = std::move(message)},
+             timeout, std::move(done));
+}
+
+void AdminFacade::act_on_one(const Status& valid, const ActOn& request, Duration timeout,
+                             Callback<ActOutcome> done) {
+  if (!valid.ok()) {
     home_->post([done = std::move(done), valid] { done(valid); });
     return;
   }
-  send_act(
-      {.action = TaskAction::kSignal, .tasks = {task}, .reason = {}, .signal = std::move(signal)},
-      timeout, [done = std::move(done)](const Result<std::vector<ActOutcome>>& acted) {
-        if (!acted.ok()) return done(acted.status());
-        const ActOutcome& outcome = acted.value().front();
-        outcome.status.ok() ? done(outcome.state) : done(outcome.status);
-      });
+  send_act(request, timeout,
+           [done = std::move(done)](const Result<std::vector<ActOutcome>>& acted) {
+             if (!acted.ok()) return done(acted.status());
+             const ActOutcome& outcome = acted.value().front();
+             outcome.status.ok() ? done(outcome) : done(outcome.status);
+           });
 }
 
 void AdminFacade::migrate(TaskId id, MigrateOptions options, Duration timeout,

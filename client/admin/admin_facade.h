@@ -27,6 +27,13 @@ class AdminFacade final : public Admin {
                     Callback<TaskContent> done) override;
   void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done) override;
   void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) override;
+  void set_signal(TaskId task, Signal signal, Duration timeout, Callback<ActOutcome> done) override;
+  void send_message(TaskId task, TaskMessage message, Duration timeout,
+                    Callback<ActOutcome> done) override;
+  void task_workflow(TaskId task, Token token, Duration timeout,
+                     Callback<WorkflowInfo> done) override;
+  void checkpoint_piece(TaskId task, std::uint64_t offset, Token token, Duration timeout,
+                        Callback<std::string> done) override;
   void task_log(LogRequest request, Duration timeout, Callback<LogPage> done) override;
   void wait_task(TaskId task, Duration timeout, Callback<TaskInfo> done) override;
   void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) override;
@@ -107,6 +114,9 @@ class AdminFacade final : public Admin {
   void change_centers(v1::CenterChange change, Duration timeout, Callback<Centers> done);
   void look_and_change(std::function<Result<v1::CenterChange>(const Centers&)> plan,
                        Duration timeout, Callback<Centers> done);
+  // Acts on one task unless `valid` is an error, and turns a refusal into an error.
+  void act_on_one(const Status& valid, const ActOn& request, Duration timeout,
+                  Callback<ActOutcome> done);
   void send_act(const ActOn& request, Duration timeout, Callback<std::vector<ActOutcome>> done);
   void send(v1::Query query, Duration timeout, QueryEngine::Answered answered);
   void ask_for_ok(v1::Query query, Duration timeout, std::function<void(const Status&)> done);

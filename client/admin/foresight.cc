@@ -39,7 +39,11 @@ bool allowed(TaskAction action, TaskState state) {
     case TaskAction::kMigrateNow:
       return state == TaskState::kClaimed;
     case TaskAction::kSignal:
+    case TaskAction::kMessage:
       return state != TaskState::kDone && state != TaskState::kCancelled &&
+             state != TaskState::kVoid;
+    case TaskAction::kRequestCancel:
+      return state != TaskState::kDone && state != TaskState::kQuarantined &&
              state != TaskState::kVoid;
     case TaskAction::kRunNow:
       return state == TaskState::kDelayed;

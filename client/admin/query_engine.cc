@@ -150,6 +150,12 @@ void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
     for (std::uint64_t& task : question.subjects)
       task ^= subject_named("signal", act.signal().name());
   }
+  // A message that waits for room must not hold up a cancel, or the messages of other senders.
+  if (act.action() == v1::MESSAGE) {
+    if (act.task_message().id().empty())
+      act.mutable_task_message()->set_id(std::to_string(random_.next()));
+    question.subjects = {subject_named("message", act.task_message().id())};
+  }
   question.act = std::move(act);
   question.acted = std::move(acted);
   question.deadline = env_.loop.now() + timeout;

@@ -41,9 +41,13 @@ Status check_wish(const ClaimWish& wish) {
   return wish.lease == Millis(0) ? Status() : validate_lease(wish.lease);
 }
 
+// How long a task waits after it was granted to a caller that cannot read its checkpoint.
+constexpr Millis kUnfitPostponed{5000};
+
 std::string session_key(const ClaimWish& wish) {
   std::string key;
   for (const std::string& queue : wish.queues) key.append(key.empty() ? "" : ",").append(queue);
+  if (wish.reads_pieces) key += '+';  // No queue's name has it.
   return key + ' ' + std::to_string(wish.lease.count()) + ' ' + wish.consumer;
 }
 
@@ -128,42 +132,43 @@ void BearerClaims::end_waits(ClaimWish like) {
   for (const auto& [key, session] : sessions_of(sessions_, session_key(like))) session->end_waits();
 }
 
-void BearerClaims::ack(ShownClaim claim, std::string result, AckOptions options,
+void BearerClaims::ack(const ShownClaim& claim, std::string result, AckOptions options,
                        OperationCallback done) {
   operate(claim, ack_operation(std::move(result), std::move(options), std::move(done)));
 }
 
-void BearerClaims::nack(ShownClaim claim, std::string reason, NackOptions options,
+void BearerClaims::nack(const ShownClaim& claim, std::string reason, NackOptions options,
                         OperationCallback done) {
   operate(claim, nack_operation(std::move(reason), options, std::move(done)));
 }
 
-void BearerClaims::release(ShownClaim claim, bool started, OperationCallback done) {
+void BearerClaims::release(const ShownClaim& claim, bool started, OperationCallback done) {
   operate(claim, {{.kind = OperationKind::kRelease, .started = started}, std::move(done)});
 }
 
-void BearerClaims::cut_off(ShownClaim claim, OperationCallback done) {
+void BearerClaims::cut_off(const ShownClaim& claim, OperationCallback done) {
   operate(claim,
           {{.kind = OperationKind::kRelease, .started = true, .cut_off = true}, std::move(done)});
 }
 
-void BearerClaims::postpone(ShownClaim claim, Millis delay, OperationCallback done) {
+void BearerClaims::postpone(const ShownClaim& claim, Millis delay, OperationCallback done) {
   operate(claim, {{.kind = OperationKind::kPostpone, .delay = delay}, std::move(done)});
 }
 
-void BearerClaims::suspend(ShownClaim claim, SuspendOptions options, OperationCallback done) {
+void BearerClaims::suspend(const ShownClaim& claim, SuspendOptions options,
+                           OperationCallback done) {
   operate(claim, suspend_operation(std::move(options), std::move(done)));
 }
 
-void BearerClaims::save(ShownClaim claim, Progress progress, OperationCallback done) {
+void BearerClaims::save(const ShownClaim& claim, Progress progress, OperationCallback done) {
   operate(claim, save_operation(std::move(progress), std::move(done)));
 }
 
-void BearerClaims::renew(ShownClaim claim, Millis grace, OperationCallback done) {
+void BearerClaims::renew(const ShownClaim& claim, Millis grace, OperationCallback done) {
   operate(claim, {{.kind = OperationKind::kRenew, .grace = grace}, std::move(done)});
 }
 
-void BearerClaims::write_log(ShownClaim claim, std::uint64_t offset, LogRun text,
+void BearerClaims::write_log(const ShownClaim& claim, std::uint64_t offset, LogRun text,
                              OperationCallback done) {
   BATON_CHECK(is_log_range(offset, text.text.size()));
   std::string runs;
@@ -215,9 +220,10 @@ void BearerClaims::take_notice(const NoticeWish& wish,
                 });
 }
 
-void BearerClaims::operate(ShownClaim claim, PendingOperation operation) {
+void BearerClaims::operate(const ShownClaim& claim, PendingOperation operation) {
   operation.task = claim.task;
   operation.token = claim.token;
+  operation.workflow = claim.workflow;
   operations_->submit(std::move(operation));
 }
 
@@ -253,7 +259,10 @@ Result<BearerSession*> BearerClaims::session_for(const ClaimWish& wish) {
   const Uuid id{hash.hi ^ salt_.hi, hash.lo ^ salt_.lo};
   BearerSession::Events events{
       [this](WishId answered, Taken taken) { answer(answered, std::move(taken)); },
-      [this](const Delivery& task) { operations_->give_back(task); }};
+      [this](const Delivery& task) { operations_->give_back(task); },
+      [this](const Delivery& task) {
+        postpone({task.task, task.token}, kUnfitPostponed, [](const OperationResult&) {});
+      }};
   sweep_turns_.by(env_->loop.now() + kSweepEvery);
   auto session = std::make_unique<BearerSession>(*env_, id, wish, std::move(events));
   return sessions_.emplace(key, std::move(session)).first->second.get();

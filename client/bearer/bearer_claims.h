@@ -19,6 +19,7 @@
 #include "client/embedded.h"
 #include "client/turn_timer.h"
 #include "common/base/log_chunk.h"
+#include "common/base/workflow_values.h"
 
 namespace baton::client {
 
@@ -33,6 +34,7 @@ struct PendingOperation;
 struct ShownClaim {
   TaskId task;
   Token token;
+  std::optional<WorkflowOptions> workflow{};  // for an ack, a nack, a save or a suspend
 };
 
 // A task that has died without a nack. The delivery has no token, and tells of the last attempt.
@@ -75,19 +77,21 @@ class BearerClaims {
 
   // These work like the methods of Claim. Without an answer in 10 s they fail with unavailable, and
   // their effect is unknown.
-  void ack(ShownClaim claim, std::string result, AckOptions options, OperationCallback done);
-  void nack(ShownClaim claim, std::string reason, NackOptions options, OperationCallback done);
-  void release(ShownClaim claim, bool started, OperationCallback done);
-  void postpone(ShownClaim claim, Millis delay, OperationCallback done);
-  void suspend(ShownClaim claim, SuspendOptions options, OperationCallback done);
-  void save(ShownClaim claim, Progress progress, OperationCallback done);
+  void ack(const ShownClaim& claim, std::string result, AckOptions options, OperationCallback done);
+  void nack(const ShownClaim& claim, std::string reason, NackOptions options,
+            OperationCallback done);
+  void release(const ShownClaim& claim, bool started, OperationCallback done);
+  void postpone(const ShownClaim& claim, Millis delay, OperationCallback done);
+  void suspend(const ShownClaim& claim, SuspendOptions options, OperationCallback done);
+  void save(const ShownClaim& claim, Progress progress, OperationCallback done);
   // Releases a claim whose work was stopped. A queue with on_uncertain=hold holds the task.
-  void cut_off(ShownClaim claim, OperationCallback done);
+  void cut_off(const ShownClaim& claim, OperationCallback done);
   // Marks the task as started and restarts its lease.
   // A lease that reaches the time limit lasts `grace` longer. REQUIRES: grace <= kGraceMax.
-  void renew(ShownClaim claim, Millis grace, OperationCallback done);
+  void renew(const ShownClaim& claim, Millis grace, OperationCallback done);
   // Stores text at `offset` of the attempt's log. REQUIRES: is_log_range(offset, text.text.size()).
-  void write_log(ShownClaim claim, std::uint64_t offset, LogRun text, OperationCallback done);
+  void write_log(const ShownClaim& claim, std::uint64_t offset, LogRun text,
+                 OperationCallback done);
   // Tells for each of up to 1,024 claims whether it is current. It writes no ledger entry.
   void check(const std::vector<ShownClaim>& claims,
              std::function<void(const Result<std::vector<bool>>&)> done);
@@ -102,7 +106,7 @@ class BearerClaims {
     std::optional<Taken> taken;        // the answer, until its callback runs
   };
 
-  void operate(ShownClaim claim, PendingOperation operation);
+  void operate(const ShownClaim& claim, PendingOperation operation);
   [[nodiscard]] std::string key_for(const ClaimWish& wish) const;
   Result<BearerSession*> session_for(const ClaimWish& wish);
   bool drop_longest_idle();

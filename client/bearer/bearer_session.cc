@@ -39,6 +39,7 @@ BearerSession::BearerSession(BearerEnvironment& environment, Uuid id, const Clai
     : env_(environment),
       queues_(kind.queues),
       lease_(kind.lease),
+      reads_pieces_(kind.reads_pieces),
       events_(std::move(events)),
       used_at_(env_.loop.now()),
       turns_(env_.loop, [this] { turn(); }),
@@ -83,6 +84,7 @@ bool BearerSession::idle() const {
 }
 
 void BearerSession::hand_out(Delivery delivery) {
+  if (delivery.checkpoint_pieces != 0 && !reads_pieces_) return events_.on_unfit(delivery);
   const std::size_t bytes = bytes_of(delivery);
   auto first = wishes_.begin();
   if (first != wishes_.end() && !first->second.tasks.empty() &&

@@ -33,9 +33,11 @@ class BearerSession {
     std::function<void(WishId, Result<std::vector<Delivery>>)> on_answer;
     // Called for a granted task that no wish wants.
     std::function<void(const Delivery&)> on_surplus;
+    // Called for a granted task whose checkpoint the callers cannot read.
+    std::function<void(const Delivery&)> on_unfit;
   };
 
-  // Takes consumer, queues and lease from `kind`.
+  // Takes consumer, queues, lease and `reads_pieces` from `kind`.
   BearerSession(BearerEnvironment& environment, Uuid id, const ClaimWish& kind, Events events);
 
   // Lower ids are served first.
@@ -99,6 +101,7 @@ class BearerSession {
   BearerEnvironment& env_;
   const std::vector<std::string> queues_;
   const Millis lease_;
+  const bool reads_pieces_;
   const Events events_;
   Wishes wishes_;
   MonoTime used_at_;

@@ -17,6 +17,8 @@ struct ClaimWish {
   std::uint32_t tasks_max = 1;      // 1 to 1,024
   Millis lease{0};                  // 0 uses the queue's setting
   Duration wait{0};                 // how long to wait for the first task; 0 takes only ready tasks
+  // The caller can read a checkpoint in pieces. Otherwise a task that has one is postponed.
+  bool reads_pieces = false;
 
   [[nodiscard]] bool waits_long() const { return wait >= std::chrono::seconds(1); }
 };

@@ -15,6 +15,13 @@ constexpr std::size_t kOperationBytes = 56;
 constexpr std::size_t kSaveBytes = 24;  // more for a save or a suspend
 constexpr std::size_t kMetadataSpare = 1024;
 
+std::size_t bytes_in_frame(const WorkflowOptions& options) {
+  constexpr std::size_t kFieldBytesMax = 11;
+  std::size_t bytes = kFieldBytesMax * (4 + options.received.size());
+  for (const std::string& name : options.forget_signals) bytes += kFieldBytesMax + name.size();
+  return bytes;
+}
+
 // The ledger itself keeps numbered saves in order.
 bool is_unnumbered_checkpoint(const PendingOperation* operation, Token token) {
   return operation != nullptr && operation->kind == OperationKind::kSave && operation->checkpoint &&
@@ -102,6 +109,7 @@ std::vector<PendingOperation*> OperationQueue::take_to_send(std::size_t items_ma
     if (!batch.empty() && bytes + operation->bytes.size() > bytes_max) break;
     metadata += kOperationBytes + operation->content_type.size() + operation->progress.size();
     if (operation->saves()) metadata += kSaveBytes + operation->signal.size();
+    if (operation->workflow) metadata += bytes_in_frame(*operation->workflow);
     if (!batch.empty() && metadata > kFrameMetadataBytesMax - kMetadataSpare) break;
     bytes += operation->bytes.size();
     operation->sent_at = now;

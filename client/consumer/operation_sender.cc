@@ -30,7 +30,7 @@ void drop_oversized_payload(PendingOperation& operation, std::size_t bytes_max) 
 // These use the room that every frame has for a checkpoint.
 bool must_stay_whole(const Operation& operation) {
   return operation.kind == OperationKind::kOutput || operation.kind == OperationKind::kSuspend ||
-         operation.step;
+         operation.step || operation.saves_piece();
 }
 
 // An older manager would take a step for an ordinary save. It gets an empty one, which all refuse.
@@ -113,7 +113,8 @@ Status OperationSender::on_done(const Frame& frame, const OnOutcome& on_outcome)
   const std::vector<OpSeq> seqs = take(frame.request_id);
   std::vector<bool> answered(seqs.size());
   for (const v1::OperationOutcome& outcome : done.outcome()) {
-    const OperationResult result{status_from_wire(outcome), outcome.finished_unknown()};
+    const OperationResult result{status_from_wire(outcome), outcome.finished_unknown(),
+                                 outcome.news()};
     // Ignore outcomes for other operations, which may not even have been sent.
     auto at = static_cast<std::size_t>(std::ranges::lower_bound(seqs, OpSeq(outcome.seq())) -
                                        seqs.begin());

@@ -49,7 +49,8 @@ Delivery read_delivery(const v1::Delivery& from, std::uint32_t index, const std:
                     .time_limit = millis_from_wire(from.time_limit_ms()),
                     .failures = from.failures(),
                     .created = WallTime{from.created_wall_ms()},
-                    .attempt_limit = from.attempt_limit()};
+                    .attempt_limit = from.attempt_limit(),
+                    .checkpoint_pieces = from.checkpoint_pieces()};
   if (from.checkpoint_length() > 0)
     delivery.checkpoint = payload.substr(length, from.checkpoint_length());
   payload.remove_prefix(length + from.checkpoint_length());

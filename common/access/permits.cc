@@ -37,6 +37,11 @@ Permit changing(const v1::ScheduleChange& change) {
           kSomeQueue};
 }
 
+// A query with a token is answered only while that claim is current, so a worker may ask it too.
+RightSet or_holder(RightSet readers, const auto& query) {
+  return query.token() == 0 ? readers : static_cast<RightSet>(readers | kConsume);
+}
+
 std::string_view purpose_of(const v1::BackupRequest& request) {
   return request.has_release() || request.has_accept_size() ? "finish a restore" : "take a backup";
 }
@@ -67,7 +72,8 @@ Permit permit_for(const v1::Query& r) {
     case Q::kTaskWait:       return {"wait for a task",      kLook | kProduce, kTask};
     case Q::kTaskResult:     return {"read a result",        kResultReaders,   kTask};
     case Q::kTaskPayload:    return {"read a payload",       kLook,            kTask};
-    case Q::kTaskCheckpoint: return {"read a checkpoint",    kLook,            kTask};
+    case Q::kTaskCheckpoint: return {"read a checkpoint",    or_holder(kLook, r.task_checkpoint()), kTask};
+    case Q::kTaskWorkflow:   return {"read an inbox",        or_holder(kResultReaders, r.task_workflow()), kTask};
     case Q::kTaskHistory:    return {"read a history",       kLook,            kTask};
     case Q::kTaskExplain:    return {"have a task explained", kLook,           kTask};
     case Q::kTaskLog:        return {"read a log",           kLook,            kTask};
@@ -133,6 +139,7 @@ std::array<Permit, 2> permits_on_queue(const v1::TopicRequest& request) {
 
 Permit permit_for(v1::TaskAction action) {
   if (action == v1::SIGNAL) return {"send a signal", kProduce | kOperate, kTask};
+  if (action == v1::MESSAGE) return {"send a message", kProduce | kOperate, kTask};
   return {"act on a task", kOperate, kTask};
 }
 

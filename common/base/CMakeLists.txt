@@ -25,6 +25,7 @@ add_library(baton_base STATIC
   text/suggest.cc
   task_options.cc
   task_signal.cc
+  workflow_values.cc
   task_state.cc
   task_uid.cc
   text/text_decoder.cc

@@ -59,6 +59,8 @@ inline constexpr std::string_view kRetention = "retention";
 inline constexpr std::string_view kUids = "uids";
 // The query death_notice_take.
 inline constexpr std::string_view kDeathNotices = "death_notices";
+// Messages, requests to cancel, checkpoints in pieces, the query task_workflow and the option `over_limit`.
+inline constexpr std::string_view kMessages = "messages";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

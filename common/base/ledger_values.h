@@ -88,6 +88,7 @@ struct ActOn {
   Token token{};         // Migrations: if set, act only on this claim.
   std::string user{};
   Signal signal{};
+  TaskMessage message{};
 };
 
 // ---- outcomes -----------------------------------------------------------------------------------
@@ -133,8 +134,9 @@ struct Grant {
   std::uint32_t failures = 0;  // 0 before Rules::k7.
   WallTime created{};  // Only for bearer sessions, since it would shorten the runs of the others.
   std::vector<Signal> signals{};
-  bool has_steps = false;           // The task must not be delivered without its checkpoint.
-  std::uint32_t attempt_limit = 0;  // of failures. Only for bearer sessions, since Rules::k8.
+  bool has_steps = false;               // The task must not be delivered without its checkpoint.
+  std::uint32_t attempt_limit = 0;      // of failures. Only for bearer sessions, since Rules::k8.
+  std::uint32_t checkpoint_pieces = 0;  // The holder reads them itself, and `checkpoint` is unset.
 
   // Returns true if the consumer is told all about the task, also the options that only the ledger needs.
   [[nodiscard]] bool is_detailed() const { return created != WallTime(); }

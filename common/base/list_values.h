@@ -74,6 +74,10 @@ struct TaskInfo {
   TombstoneFlag tombstone = TombstoneFlag::kByName;
   TaskId newer_task = {};  // The next task with its `latest` key, if that came before it finished.
   bool overtaken = false;  // It is dead and would run after `newer_task`, so a redrive needs force.
+  std::uint32_t checkpoint_pieces = 0;  // Not 0 if its checkpoint is saved in pieces.
+  std::string waits_at = {};            // The name that a suspended workflow has given its wait.
+  std::uint32_t unread_messages = 0;
+  bool cancel_requested = false;
 
   // Returns true if the task stands for an event that deletes its entity.
   [[nodiscard]] bool is_tombstone() const { return is_tombstone_task(tombstone, name); }

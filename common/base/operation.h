@@ -12,6 +12,7 @@
 #include "common/base/status.h"
 #include "common/base/task_options.h"
 #include "common/base/time.h"
+#include "common/base/workflow_values.h"
 
 namespace baton {
 
@@ -59,6 +60,7 @@ struct Operation {
   std::uint64_t save_number = 0;  // Save: if not 0, it must be above the claim's earlier numbers.
   std::string signal{};           // Suspend: the name of the signal to wait for.
   Millis grace{0};                // Renew: how long the claim may outlast its time limit.
+  std::optional<WorkflowOptions> workflow{};  // Ack, nack, save, suspend.
 
   [[nodiscard]] bool saves() const {
     return kind == OperationKind::kSave || kind == OperationKind::kSuspend;
@@ -66,8 +68,13 @@ struct Operation {
   [[nodiscard]] bool postpones() const {
     return kind == OperationKind::kPostpone || kind == OperationKind::kSuspend;
   }
-  // Returns true if a suspend names something to wait for, and nothing else beside its children.
-  [[nodiscard]] bool has_valid_wait() const { return children != (delay || !signal.empty()); }
+  [[nodiscard]] bool saves_piece() const { return workflow && workflow->keep; }
+  [[nodiscard]] bool waits_for_news() const { return workflow && workflow->news; }
+  // Returns true if a suspend waits for news, or names something else to wait for and nothing beside
+  // its children.
+  [[nodiscard]] bool has_valid_wait() const {
+    return waits_for_news() || children != (delay || !signal.empty());
+  }
 
   [[nodiscard]] bool ends_claim() const {
     return kind == OperationKind::kAck || kind == OperationKind::kNack ||
@@ -104,6 +111,7 @@ struct Operation {
       checkpoint = false;
     }
     if (kind != OperationKind::kOutput) log_offset = log_length = 0;
+    if (kind != OperationKind::kAck && kind != OperationKind::kNack && !saves()) workflow.reset();
   }
 };
 
@@ -113,6 +121,7 @@ struct OperationOutcome {
   std::string message{};
   bool finished_unknown = false;  // The task has finished, but the ledger cannot tell by whom.
   ErrorCause cause = ErrorCause::kOther;
+  std::uint64_t news = 0;  // After a workflow's save: as in WorkflowInfo.
 };
 
 inline OperationOutcome refused_operation(OpSeq seq, const Status& error) {

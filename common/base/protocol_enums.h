@@ -12,17 +12,19 @@ namespace baton {
 
 // What an operator may do with a task.
 enum class TaskAction : std::uint8_t {
-  kCancel = 1,         // cancels a waiting, claimed, held or blocked task
-  kRedrive = 2,        // makes a dead task ready again and resets its attempts
-  kDiscard = 3,        // permanently removes a dead or quarantined task
-  kResume = 4,         // makes a held task ready, or ignores the failed task that blocks it
-  kComplete = 5,       // marks a held task, or an acked one that waits for its children, as done
-  kKill = 6,           // marks a held, blocked, ready or delayed task as dead
-  kMigrate = 7,        // Asks the agent that runs the task to hand it over.
-  kMigrateNow = 8,     // Ends the claim and continues elsewhere from the last checkpoint.
-  kRunNow = 9,         // Ends the delay or backoff of a delayed task.
-  kSignal = 10,        // Sends a signal to a task that may still run.
-  kForceRedrive = 11,  // Like kRedrive, but also for a task that a newer one has overtaken.
+  kCancel = 1,          // cancels a waiting, claimed, held or blocked task
+  kRedrive = 2,         // makes a dead task ready again and resets its attempts
+  kDiscard = 3,         // permanently removes a dead or quarantined task
+  kResume = 4,          // makes a held task ready, or ignores the failed task that blocks it
+  kComplete = 5,        // marks a held task, or an acked one that waits for its children, as done
+  kKill = 6,            // marks a held, blocked, ready or delayed task as dead
+  kMigrate = 7,         // Asks the agent that runs the task to hand it over.
+  kMigrateNow = 8,      // Ends the claim and continues elsewhere from the last checkpoint.
+  kRunNow = 9,          // Ends the delay or backoff of a delayed task.
+  kSignal = 10,         // Sends a signal to a task that may still run.
+  kForceRedrive = 11,   // Like kRedrive, but also for a task that a newer one has overtaken.
+  kMessage = 12,        // Adds a message to the inbox of a task that may still run.
+  kRequestCancel = 13,  // Asks a workflow to clean up and end.
 };
 
 constexpr bool is_redrive(TaskAction action) {

@@ -73,6 +73,9 @@ struct TaskOptions {
   // Replaces the uid that the cluster gives the task. The ledger never sees it, and nothing checks that
   // it is unique. Needs feature level 8.
   std::string uid{};
+  // The task is stored even if its queue is at its limit, so that parents which fill a queue do not block
+  // their own children. Needs a parent, and feature level 8.
+  bool over_limit = false;
 
   friend bool operator==(const TaskOptions&, const TaskOptions&) = default;
 

@@ -100,6 +100,9 @@ inline constexpr Need kForcedRedrive   {"forcing a redrive",                    
 inline constexpr Need kFinishedMax     {"the setting finished_max",              k8, kRetention};
 inline constexpr Need kLargeKeepCount  {"a keep_count above 1000000",            k8, kRetention};
 inline constexpr Need kDeathNotice     {"notices of dead tasks",                 k8, kDeathNotices};
+inline constexpr Need kMessage         {"messages",                              k8, kMessages};
+inline constexpr Need kCancelRequest   {"requests to cancel",                    k8, kMessages};
+inline constexpr Need kWorkflow        {"app.workflow",                          k8, kMessages};
 
 inline constexpr Need kVoidCredit      {"taking back grants",                    k8};
 // clang-format on
@@ -115,11 +118,11 @@ inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{
-    kFeatureLevels, kTaskSearch,     kAgents,          kEventFeed,    kBearerClaims,
-    kInsight,       kCenters,        kCopies,          kUsers,        kTopicFrames,
-    kTaskHeaders,   kExchangeLists,  kExchangeChanges, kSoftTimeouts, kPostponing,
-    kLookups,       kWorkflows,      kSchedules,       kMoves,        kBackups,
-    kTombstones,    kUnfinishedKeys, kRetention,       kUids,         kDeathNotices};
+    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,      kBearerClaims, kInsight,
+    kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,  kExchangeLists,
+    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,    kSchedules,
+    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,    kUids,
+    kDeathNotices,    kMessages};
 
 }  // namespace needs
 
@@ -180,6 +183,7 @@ inline const Need& need_of(OperationKind kind) {
 // Takes a v1::Operation or a v1::LedgerOperation.
 template <class Message>
 const Need& need_of_operation(const Message& operation) {
+  if (operation.has_workflow()) return needs::kWorkflow;
   const auto kind = enum_from_wire<OperationKind>(operation.kind());
   const bool is_new_save =
       kind == OperationKind::kSave && (operation.step() || operation.save_number() != 0);
@@ -189,6 +193,8 @@ const Need& need_of_operation(const Message& operation) {
 inline const Need& need_of(TaskAction action) {
   if (action == TaskAction::kSignal) return needs::kSignals;
   if (action == TaskAction::kForceRedrive) return needs::kForcedRedrive;
+  if (action == TaskAction::kMessage) return needs::kMessage;
+  if (action == TaskAction::kRequestCancel) return needs::kCancelRequest;
   if (action == TaskAction::kRunNow) return needs::kRunNow;
   return is_migration(action) ? needs::kMigrations : needs::kNothing;
 }
@@ -267,6 +273,9 @@ const Need& need_of_query(const Query& query) {
   if (query.has_key_find()) return needs::kKeyFind;
   if (query.has_claim_check()) return needs::kClaimCheck;
   if (query.has_death_notice_take()) return needs::kDeathNotice;
+  if (query.has_task_workflow() || query.task_checkpoint().offset() != 0 ||
+      query.task_checkpoint().token() != 0)
+    return needs::kWorkflow;
   if (query.has_task_checkpoint()) return needs::kCheckpointRead;
   if (query.has_task_log()) return needs::kLogs;
   if (query.has_consumer_list())

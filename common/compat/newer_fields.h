@@ -99,9 +99,12 @@ template <class Command>
 void clear_fields_of_level_8(Command& command) {
   if (command.has_set_replicas()) command.mutable_set_replicas()->clear_finished_max();
   if (command.has_operations()) {
-    for (auto& operation : *command.mutable_operations()->mutable_operation())
+    for (auto& operation : *command.mutable_operations()->mutable_operation()) {
       operation.clear_grace_ms();
+      operation.clear_workflow();
+    }
   }
+  if (command.has_act_on()) command.mutable_act_on()->clear_task_message();
 }
 
 template <class Command>

@@ -29,7 +29,7 @@ v1::ActedItem outcome(const Status& status) {
 
 bool same(const v1::ActedRun& run, const v1::ActedItem& item) {
   return run.code() == item.code() && run.message() == item.message() &&
-         run.state() == item.state();
+         run.state() == item.state() && run.ignored() == item.ignored();
 }
 
 }  // namespace
@@ -70,6 +70,8 @@ Status ActService::check(const v1::Act& act) {
   if (act.reason().size() > kReasonBytesMax) return bad_act("the reason is over 1,024 bytes");
   if (act.action() == v1::SIGNAL)
     BATON_RETURN_IF_ERROR(check_signal({act.signal().name(), act.signal().value()}));
+  if (act.action() == v1::MESSAGE)
+    BATON_RETURN_IF_ERROR(check_message(from_wire<TaskMessage>(act.task_message())));
   if (act.target().empty() && act.token() == 0) return {};
   if (!is_migration(static_cast<TaskAction>(act.action())))
     return bad_act("only a migration has a target or a token");
@@ -183,6 +185,7 @@ void ActService::answer(const Acting& acting) {
     run.set_cause(item.cause());
     run.set_message(item.message());
     run.set_state(item.state());
+    run.set_ignored(item.ignored());
   }
   acting.reply(acted);
 }

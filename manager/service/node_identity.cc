@@ -88,7 +88,7 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
         kInsight,       kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,
         kExchangeLists, kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,
         kSchedules,     kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,
-        kUids,          kDeathNotices}) {
+        kUids,          kDeathNotices,    kMessages}) {
     ok.add_feature(std::string(feature));
   }
   if (agents_) ok.add_feature(std::string(kAgents));

@@ -35,6 +35,7 @@ TaskId task_of(const v1::Query& query) {
   if (query.what_case() == v1::Query::kTaskPayload) return TaskId(query.task_payload().task());
   if (query.what_case() == v1::Query::kTaskLog) return TaskId(query.task_log().task());
   if (query.has_task_checkpoint()) return TaskId(query.task_checkpoint().task());
+  if (query.has_task_workflow()) return TaskId(query.task_workflow().task());
   return TaskId();
 }
 
@@ -150,6 +151,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kTaskExplain:
     case v1::Query::kTaskPayload:
     case v1::Query::kTaskCheckpoint:
+    case v1::Query::kTaskWorkflow:
     case v1::Query::kTaskLog:
       return task_of(query).valid() ? Status()
                                     : Status(ErrorCode::kNotFound, "no task has that id");
@@ -403,7 +405,8 @@ void QueryService::send_result(Question& question, const v1::ChannelAnswer& loca
                          "the " + what + " record is missing, as after a restore of its manager")
                 : found.status());
   }
-  const std::string& bytes = found.value().bytes;
+  std::string_view bytes = found.value().bytes;
+  bytes.remove_prefix(std::min<std::size_t>(located.result_offset(), bytes.size()));
   v1::Answer answer;
   answer.set_index(located.index());
   v1::ResultInfo& result = *answer.mutable_result();

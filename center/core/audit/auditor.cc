@@ -332,10 +332,13 @@ void Auditor::check_created(const Transition& transition) {
 void Auditor::check_neighbours(const std::vector<Transition>& all, const Transition& transition) {
   const auto at = all.begin() + (&transition - all.data());
   const TaskId task = transition.first;
-  if (transition.cause == Cause::kSignal && state_of(task) == TaskState::kDone)
+  const auto is_news = [](Cause cause) {
+    return cause == Cause::kSignal || cause == Cause::kMessage || cause == Cause::kCancelRequested;
+  };
+  if (is_news(transition.cause) && state_of(task) == TaskState::kDone)
     violated(transition, task, "it is finished");
   if (transition.cause == Cause::kSignalled) {
-    const bool has_come = at != all.begin() && at[-1].cause == Cause::kSignal &&
+    const bool has_come = at != all.begin() && is_news(at[-1].cause) &&
                           at[-1].first.value() + at[-1].count == task.value() + 1;
     if (!has_come) violated(transition, task, "no signal has come");
   }

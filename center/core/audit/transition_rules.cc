@@ -143,6 +143,10 @@ constexpr Rule kRules[] = {
     {Cause::kReplaced, kReady, kCancelled},
     {Cause::kReplaced, kDelayed, kCancelled},
     {Cause::kReplaced, kBlocked, kCancelled},
+    {Cause::kChildrenDone, kDelayed, kReady},
+    {Cause::kMessage, kNone, kNone},
+    {Cause::kCancelRequested, kNone, kNone},
+    {Cause::kCleanedUp, kClaimed, kCancelled},
 };
 
 // kRules as a bit table by cause and state, because every transition is looked up.
@@ -173,6 +177,7 @@ constexpr EndRule kEnds[] = {
     {Cause::kAck, Ended::kTold},
     {Cause::kNack, Ended::kTold},
     {Cause::kAttemptsSpent, Ended::kTold},
+    {Cause::kCleanedUp, Ended::kTold},
     {Cause::kReleased, Ended::kAsked},
     {Cause::kPostponed, Ended::kTakenBack},
     {Cause::kSuspended, Ended::kTakenBack},

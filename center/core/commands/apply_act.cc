@@ -5,6 +5,7 @@
 
 #include "center/core/decisions/circles.h"
 #include "center/core/decisions/family.h"
+#include "center/core/decisions/inbox.h"
 #include "center/core/decisions/migrations.h"
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
@@ -56,6 +57,10 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(facts.row);
   row.attempt = row.failures = row.expiries = row.taken_away = 0;
+  if (tables.workflows.has_pieces(task)) {
+    ++tables.workflows.edit(task).redrives;
+    tables.workflows.edit(task).forced = force;
+  }
   forget_reason(tables, task);
   if (facts.options != kNoSlot) {
     // The original deadlines do not apply after a redrive.
@@ -118,6 +123,7 @@ Status act_kill(Work& work, TaskId task, const TaskFacts& facts, const std::stri
 Status act_run_now(Work& work, TaskId task, const TaskFacts& facts) {
   if (facts.state != TaskState::kDelayed) return conflict(facts, "not delayed");
   if (facts.row != kNoSlot) {
+    skip_wait(work, task);
     requeue(work, facts.row, Cause::kRunNow);
     return {};
   }
@@ -151,6 +157,12 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
     case TaskAction::kSignal:
       if (!work.since(Rules::k7)) break;
       return send_signal(work, task, facts, command.signal);
+    case TaskAction::kMessage:
+      if (!work.since(Rules::k8)) break;
+      return send_message(work, task, facts, command.message);
+    case TaskAction::kRequestCancel:
+      if (!work.since(Rules::k8)) break;
+      return request_cancel(work, task, facts);
   }
   return {ErrorCode::kInvalidArgument, "no such action"};
 }
@@ -172,13 +184,17 @@ ActedItem act_on(Work& work, TaskId task, const ActOn& command) {
     facts = facts_of(tables, task);
   }
   // The task is forgotten, so the ledger cannot tell how it ended.
-  if (facts.state == TaskState::kDone && !facts.queue)
+  if (facts.state == TaskState::kDone && !facts.queue) {
+    if (command.action == TaskAction::kMessage) return {act(work, task, facts, command)};
     return {{ErrorCode::kConflict, "the task has ended, and nothing of it is kept"}};
+  }
   Status status = act(work, task, facts, command);
+  const bool ignored = command.action == TaskAction::kSignal && status.ok() &&
+                       ignores_signal(tables, task, command.signal);
   // A cancelled or discarded task may be forgotten at once, and state_of() would then return done.
   const bool ends = command.action == TaskAction::kDiscard || command.action == TaskAction::kCancel;
   const TaskState state = ends && status.ok() ? TaskState::kCancelled : state_of(tables, task);
-  return {std::move(status), state};
+  return {std::move(status), state, ignored};
 }
 
 }  // namespace

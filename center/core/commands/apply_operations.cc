@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "center/core/commands/apply_sessions.h"
+#include "center/core/decisions/inbox.h"
 #include "center/core/decisions/migrations.h"
 #include "center/core/decisions/task_claims.h"
 #include "center/core/decisions/task_moves.h"
@@ -49,11 +50,9 @@ Found find_claim(const Tables& tables, TaskId task, Token token) {
 // that failed together from returning together.
 std::int64_t backoff_ms(const Tables& tables, const TaskRow& row) {
   const QueueSettings& settings = tables.queues[row.queue].settings;
-  const TaskLimits& own = limits_of(tables, row);
-  std::int64_t full = own.backoff_min_ms != 0 ? own.backoff_min_ms : settings.backoff_min.count();
-  const std::int64_t most = own.backoff_max_ms != 0
-                                ? own.backoff_max_ms
-                                : std::max(settings.backoff_max.count(), own.backoff_min_ms);
+  const auto [min, max] = backoff_limits(limits_of(tables, row), settings);
+  std::int64_t full = min.count();
+  const std::int64_t most = max.count();
   for (std::uint32_t i = 1; i < row.failures && full < most; ++i) {
     if (full == 0 || settings.backoff_factor_percent == 100) break;
     full = std::max(full + 1, full * settings.backoff_factor_percent / 100);
@@ -96,9 +95,17 @@ bool is_given_back_often(const Tables& tables, const TaskRow& row) {
 Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operation) {
   switch (operation.kind) {
     case OperationKind::kAck:
-      complete(work, slot, operation);
+      if (must_run_again(work.tables, operation)) {
+        requeue(work, slot, Cause::kSuspended, Attempt::kTakenBack);
+      } else {
+        complete(work, slot, operation);
+      }
       return Verdict::kOk;
     case OperationKind::kNack:
+      if (operation.workflow && operation.workflow->cancelled) {
+        cancel(work, operation.task, Cause::kCleanedUp, operation.reason);
+        return Verdict::kOk;
+      }
       work.see_failure(/*timed_out=*/false, operation.reason);
       if (operation.cut_off && work.since(Rules::k7) &&
           hold_cut_off_claim(work, slot, operation.reason))
@@ -118,6 +125,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kSuspend:
       if (!work.since(Rules::k7) || !operation.has_valid_wait()) break;
+      if (!save_fits(work.tables, operation)) return Verdict::kPiecesDiffer;
       suspend_claim(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kHandOver:
@@ -133,6 +141,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       renew_claim(work, slot, work.since(Rules::k8) ? operation.grace : Millis(0));
       return Verdict::kOk;
     case OperationKind::kSave:
+      if (!save_fits(work.tables, operation)) return Verdict::kPiecesDiffer;
       start_claim(work, slot);
       save_claim(work, slot, operation);
       return Verdict::kOk;
@@ -206,15 +215,17 @@ void apply_one(Work& work, std::uint32_t slot, const Operation& operation,
                OperationsOutcome& outcome) {
   Session& session = work.tables.sessions.edit(slot);
   if (!operation.seq || operation.seq <= session.outcomes.answered_through()) return;
-  if (const OperationOutcomes::Item* known = session.outcomes.find(operation.seq)) {
-    outcome.outcomes.push_back(to_outcome(known->seq, known->verdict));
-    return;
-  }
   Verdict verdict = Verdict::kTooMany;
-  if (!session.outcomes.full()) verdict = execute(work, slot, operation);
-  if (is_final(verdict)) session.outcomes.add(operation.seq, verdict);
-  if (verdict == Verdict::kOk) anticipate_credit(work, slot, operation);
+  if (const OperationOutcomes::Item* known = session.outcomes.find(operation.seq)) {
+    verdict = known->verdict;
+  } else if (!session.outcomes.full()) {
+    verdict = execute(work, slot, operation);
+    if (is_final(verdict)) session.outcomes.add(operation.seq, verdict);
+    if (verdict == Verdict::kOk) anticipate_credit(work, slot, operation);
+  }
   outcome.outcomes.push_back(to_outcome(operation.seq, verdict));
+  if (verdict == Verdict::kOk && operation.saves_piece())
+    outcome.outcomes.back().news = news_of(work.tables, operation.task);
 }
 
 }  // namespace

@@ -246,7 +246,7 @@ bool has_work_left(const Tables& tables) {
   return !tables.jobs.empty() || has_old_claims(tables) || next_expiry_ms(tables) <= now ||
          finished_row_is_due(tables) || log_trim_is_due(tables) ||
          tables.dead_ends.next() <= tables.counters.led_ms() ||
-         !tables.families.to_reconsider.empty() ||
+         !tables.families.to_reconsider.empty() || !tables.workflows.to_cancel.empty() ||
          std::min(tables.backoff_ends.next_ms(), tables.delays.next_ms()) <=
              tables.counters.real_ms ||
          tables.not_before.next_ms() <= tables.counters.calendar.ms ||

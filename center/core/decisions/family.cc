@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "center/core/decisions/circles.h"
+#include "center/core/decisions/inbox.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
 #include "center/core/tasks/series.h"
@@ -212,6 +213,7 @@ void continue_notices(Work& work) {
   }
   // This comes last, because births and notices look at the kept children.
   if (jobs.births.empty()) continue_releases(work);
+  continue_cancels(work);
 }
 
 // ---- new tasks ----

@@ -4,13 +4,50 @@
 #include <string>
 
 #include "center/core/decisions/circles.h"
+#include "center/core/decisions/inbox.h"
 #include "center/core/decisions/task_moves.h"
 #include "center/core/tasks/finished_rows.h"
-#include "center/core/tasks/history.h"
 #include "center/core/tasks/task_records.h"
 #include "center/core/tasks/transition.h"
 
 namespace baton::center {
+namespace {
+
+void save_whole(Work& work, const TaskRow& row, const Operation& save) {
+  Tables& tables = work.tables;
+  if (save.step) release_children(tables, row.task, row.token);
+  work.see_checkpoint_freed(row.task);
+  if (save.result) {
+    const bool steps =
+        save.step || save.kind == OperationKind::kSuspend || has_steps(tables, row.task);
+    tables.checkpoints[row.task] = {save.result, row.token, steps};
+  } else {
+    tables.checkpoints.erase(row.task);
+  }
+}
+
+void save_piece(Work& work, const TaskRow& row, const ResultPlace& place,
+                const WorkflowOptions& options) {
+  Tables& tables = work.tables;
+  const std::vector<Piece>& pieces = tables.workflows.pieces(row.task);
+  const std::size_t keep = options.keep.value_or(0);
+  for (std::size_t i = keep; i < pieces.size(); ++i) work.see_freed(pieces[i].place);
+  tables.workflows.add_piece(row.task, keep, {place, row.token});
+  if (options.children_read) release_children(tables, row.task, row.token);
+  if (options.cancel_children) pass_cancel_on(tables, row.task);
+  take_from_inbox(tables, row.task, options);
+}
+
+}  // namespace
+
+bool save_fits(const Tables& tables, const Operation& save) {
+  if (!save.saves_piece()) return !save.checkpoint || !tables.workflows.has_pieces(save.task);
+  const std::uint64_t* highest = tables.save_numbers.find(save.task);
+  // A late repetition is ignored, whatever has become of the pieces since.
+  if (highest != nullptr && save.save_number != 0 && save.save_number <= *highest) return true;
+  return save.checkpoint && save.result && tables.checkpoints.find(save.task) == nullptr &&
+         save.workflow->keep <= tables.workflows.pieces(save.task).size();
+}
 
 void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
   Tables& tables = work.tables;
@@ -31,15 +68,11 @@ void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
     row.failures = row.expiries = 0;
     forget_reason(tables, row.task);
     work.effects.stepped.push_back(row.queue);
-    release_children(tables, row.task, row.token);
   }
-  work.see_checkpoint_freed(row.task);
-  if (save.result) {
-    const bool steps =
-        save.step || save.kind == OperationKind::kSuspend || has_steps(tables, row.task);
-    tables.checkpoints[row.task] = {save.result, row.token, steps};
+  if (save.workflow && save.workflow->keep) {
+    save_piece(work, row, save.result, *save.workflow);
   } else {
-    tables.checkpoints.erase(row.task);
+    save_whole(work, row, save);
   }
   transition(work, row.task, TaskState::kClaimed, Cause::kSaved);
 }
@@ -57,7 +90,10 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   }
   const std::int64_t until_ms =
       suspend.delay ? work.real_ms() + suspend.delay->count() : Suspension::kNoEnd;
-  tables.suspensions.insert(row.task, {until_ms, suspend.signal});
+  Suspension wait{until_ms, suspend.signal};
+  if (suspend.workflow && suspend.workflow->news)
+    wait = {until_ms, suspend.signal, true, suspend.children, *suspend.workflow->news};
+  tables.suspensions.insert(row.task, std::move(wait));
   const TaskState next = waiting_state(tables, row.task, facts_of(tables, row.task));
   transition(work, row.task, next, Cause::kSuspended, {.attempt = Attempt::kTakenBack});
   // If its wait is over already, it would otherwise be granted before a tick can end it.
@@ -66,29 +102,11 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   if (suspend.children) break_circles(work, suspend.task);
 }
 
-Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal) {
-  Tables& tables = work.tables;
-  if (Status valid = validate_signal(signal); !valid.ok()) return valid;
-  if (facts.has_ended_for_good() || is_acked(tables, facts)) {
-    const std::string state(facts.has_ended_for_good() ? to_string(facts.state) : "acked");
-    return {ErrorCode::kConflict, "the task is " + state + ", so it takes no signal"};
-  }
-  if (tables.signals.has(task, signal.name)) return {};
-  if (tables.signals.of(task).size() >= kSignalsPerTaskMax)
-    return {ErrorCode::kTooLarge, "the task already has 32 signals, which is the limit"};
-  if (!tables.signals.has_room_for(signal)) {
-    return {ErrorCode::kRetryLater,
-            "the cluster keeps 256 MiB of signals, which is the limit: finish, cancel or discard "
-            "tasks that have some"};
-  }
-  tables.signals.add(task, signal);
-  record_transition(
-      work, {task, 1, TaskState::kNone, TaskState::kNone, Cause::kSignal, {}, {}, facts.queue});
-  work.effects.signals.push_back({work.effects.transitions.size() - 1, task, signal.name});
-  const Suspension* wait = tables.suspensions.find(task);
-  if (wait != nullptr && wait->signal == signal.name && facts.waits())
-    unblock(work, task, Cause::kSignalled);
-  return {};
+void skip_wait(Work& work, TaskId task) {
+  const Suspension* wait = work.tables.suspensions.find(task);
+  if (wait == nullptr || !wait->for_news) return;
+  work.tables.workflows.edit(task).ahead_ms +=
+      std::max<std::int64_t>(wait->until_ms - work.real_ms(), 0);
 }
 
 }  // namespace baton::center

@@ -177,6 +177,13 @@ class Explainer {
                                           count_of(view_.children_open, "child", "children")};
     }
     const std::string rest = "another " + in_time(view_.ready_in) + "; run-now ";
+    if (tables_.suspensions.find(task_)->for_news) {
+      const std::string what =
+          "the workflow waits" + (view_.waits_at.empty() ? "" : " at '" + view_.waits_at + "'");
+      if (view_.state != TaskState::kDelayed)
+        return {ExplainCode::kSignal, what + " for a signal or a message, without a timeout"};
+      return {ExplainCode::kDelayed, what + " for up to " + rest + "skips that time"};
+    }
     if (view_.waits_for_signal.empty())
       return {ExplainCode::kDelayed, "it sleeps for " + rest + "ends the wait"};
     const std::string what = "it waits for the signal '" + view_.waits_for_signal + "'";

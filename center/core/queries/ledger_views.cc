@@ -238,7 +238,8 @@ SettleVerdict Ledger::settle(TaskId task, Token token, RecordKind kind, ShardId 
     const Checkpoint* saved = tables.checkpoints.find(task);
     const bool points_to_it = saved != nullptr && saved->token == token &&
                               saved->place.shard == shard && saved->place.lsn == lsn;
-    if (points_to_it) return SettleVerdict::kKeep;
+    const Piece* piece = tables.workflows.find_piece(task, shard, lsn, token);
+    if (points_to_it || piece != nullptr) return SettleVerdict::kKeep;
   }
   if (value.kind() != TaskValue::Kind::kRow) return SettleVerdict::kDrop;
   const TaskRow& row = tables.rows[value.row_slot()];
@@ -278,7 +279,10 @@ LiveOffsets Ledger::live(ShardId id, Offset from, Offset to) const {
 
 std::uint64_t Ledger::record_bytes(TaskId task, RecordKind kind, ShardId shard, Lsn lsn) const {
   if (kind == RecordKind::kResult) return tables_->rows[facts_of(*tables_, task).row].result_bytes;
-  if (kind == RecordKind::kCheckpoint) return tables_->checkpoints.find(task)->place.bytes;
+  if (kind == RecordKind::kCheckpoint) {
+    const Piece* piece = tables_->workflows.find_piece(task, shard, lsn);
+    return piece != nullptr ? piece->place.bytes : tables_->checkpoints.find(task)->place.bytes;
+  }
   if (kind != RecordKind::kOutput) return 0;
   for (const AttemptLog& attempt : tables_->logs.find(task)->attempts) {
     for (const ChunkPlace& chunk : attempt.chunks) {

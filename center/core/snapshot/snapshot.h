@@ -66,6 +66,10 @@ enum class SnapshotSection : std::uint16_t {
   kSparedDead = 48,
   kToReconsider = 49,
   kDeathNotices = 50,
+  kWorkflows = 51,
+  kMessages = 52,
+  kMessageIds = 53,
+  kCancelRequests = 54,
 };
 
 // Fails with data_loss, naming the first damaged page or the inconsistency, or with

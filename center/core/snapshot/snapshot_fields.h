@@ -201,7 +201,19 @@ void fields(auto& ar, Checkpoint& saved) {
   if (ar.since(Rules::k7)) ar(saved.has_steps);
 }
 
-void fields(auto& ar, Suspension& wait) { ar(wait.until_ms, wait.signal); }
+void fields(auto& ar, Suspension& wait) {
+  ar(wait.until_ms, wait.signal);
+  if (ar.since(Rules::k8)) ar(wait.for_news, wait.or_children, wait.news);
+}
+
+void fields(auto& ar, Arrival& a) { ar(a.name, a.value, a.number, a.clock_ms, a.starts); }
+
+void fields(auto& ar, Piece& p) { ar(p.place.shard, p.place.lsn, p.place.bytes, p.token); }
+
+void fields(auto& ar, WorkflowRow& w) {
+  ar(w.pieces, w.signals, w.news, w.last_start, w.ahead_ms, w.redrives, w.forced,
+     w.cancel_requested);
+}
 
 void fields(auto& ar, KeptChild& kept) { ar(kept.token, kept.stays); }
 

@@ -202,6 +202,9 @@ class SnapshotLinker {
       if (!t_.members.knows(at->first.second))
         return inconsistent_snapshot("a child that does not exist");
     }
+    for (auto at = t_.workflows.to_cancel.begin(); !at.done(); ++at) {
+      if (!t_.members.knows(at->first)) return inconsistent_snapshot("a child that does not exist");
+    }
     for (auto at = families.dependents.begin(); !at.done(); ++at) {
       const TaskId task = at->first.second;
       const bool waits = t_.members.knows(task) && facts_of(t_, task).options != kNoSlot;

@@ -140,6 +140,14 @@ class SnapshotLoader {
         return read_into(ar, t_.families.to_reconsider);
       case SnapshotSection::kDeathNotices:
         return read_into(ar, t_.death_notices);
+      case SnapshotSection::kWorkflows:
+        return read_workflow(ar);
+      case SnapshotSection::kMessages:
+        return read_message(ar);
+      case SnapshotSection::kMessageIds:
+        return read_message_id(ar);
+      case SnapshotSection::kCancelRequests:
+        return read_into(ar, t_.workflows.to_cancel);
       case SnapshotSection::kEnd:
         return ar(pages_said_), true;
     }
@@ -331,6 +339,30 @@ class SnapshotLoader {
     auto [key, value] = ar.read<SignalTable::Key, std::string>();
     if (!ar.ok() || t_.signals.has(key.first, key.second)) return false;
     t_.signals.add(key.first, {key.second, value});
+    return true;
+  }
+
+  bool read_workflow(SnapshotReader& ar) {
+    auto [task, row] = ar.read<TaskId, WorkflowRow>();
+    if (!ar.ok() || t_.workflows.find(task) != nullptr || row.pieces.size() > kCheckpointPiecesMax)
+      return false;
+    t_.workflows.restore(task, std::move(row));
+    return true;
+  }
+
+  bool read_message(SnapshotReader& ar) {
+    auto [key, message] = ar.read<WorkflowTable::MessageKey, Arrival>();
+    if (!ar.ok() || key.second != message.number ||
+        t_.workflows.all_messages().find(key) != nullptr)
+      return false;
+    t_.workflows.add_message(key.first, std::move(message));
+    return true;
+  }
+
+  bool read_message_id(SnapshotReader& ar) {
+    const auto [until_ms, id] = ar.read<std::int64_t, WorkflowTable::MessageId>();
+    if (!ar.ok() || t_.workflows.knows(id)) return false;
+    t_.workflows.remember(id, until_ms);
     return true;
   }
 

@@ -91,11 +91,25 @@ std::vector<QueueId> KeyTable::find_spare(std::size_t count, std::int64_t now_ms
   return spare;
 }
 
+std::uint32_t KeyTable::find_slot(TaskId task) const {
+  if (size_ == 0) return kNoSlot;
+  return by_task_.find(hash64(task.value()),
+                       [&](std::uint32_t at) { return entries_[at].task == task.value(); });
+}
+
 void KeyTable::forget_cancelled(TaskId task) {
-  if (size_ == 0) return;
-  const std::uint32_t slot = by_task_.find(
-      hash64(task.value()), [&](std::uint32_t at) { return entries_[at].task == task.value(); });
-  if (slot != kNoSlot) entries_.edit(slot).cancelled = 1;
+  if (const std::uint32_t slot = find_slot(task); slot != kNoSlot)
+    entries_.edit(slot).cancelled = 1;
+}
+
+void KeyTable::give_up(TaskId task) {
+  release(task);
+  if (const std::uint32_t slot = find_slot(task); slot != kNoSlot) unindex(slot);
+}
+
+QueueId KeyTable::queue_of(TaskId task) const {
+  const std::uint32_t slot = find_slot(task);
+  return slot == kNoSlot ? QueueId() : QueueId(entries_[slot].queue);
 }
 
 void KeyTable::append(const Item& item) {

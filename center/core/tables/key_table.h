@@ -71,6 +71,10 @@ class KeyTable {
   void forget_oldest(QueueId queue, const Limits& limits);
   // Deletes the task's key if that has outlasted its limits.
   void release(TaskId task);
+  // Frees the task's key, if it has one, for a new task.
+  void give_up(TaskId task);
+  // Returns the queue that remembers a key of the task, or an unset id.
+  [[nodiscard]] QueueId queue_of(TaskId task) const;
 
   [[nodiscard]] List list(QueueId queue) const;
   // Returns how far back the queue's keys reach. This is less than the window if there are too
@@ -121,6 +125,7 @@ class KeyTable {
   [[nodiscard]] auto place_of_hash() const;
   [[nodiscard]] auto place_of_task() const;
   [[nodiscard]] std::uint32_t find_slot(QueueId queue, const Uuid& hash) const;
+  [[nodiscard]] std::uint32_t find_slot(TaskId task) const;
   // Removes the entry from both indexes. It stays in its queue's list.
   void unindex(std::uint32_t slot);
   void erase(std::uint32_t slot);  // REQUIRES: the entry is in no list.

@@ -22,6 +22,11 @@ OperationOutcome to_outcome(OpSeq seq, Verdict verdict) {
       return {seq, ErrorCode::kUnavailable, "the ledger does not know the task yet", false};
     case Verdict::kTooMany:
       return {seq, ErrorCode::kRetryLater, "too many outcomes are not acknowledged", false};
+    case Verdict::kPiecesDiffer:
+      return {seq, ErrorCode::kConflict,
+              "the save does not fit the checkpoint: one in pieces needs a keep of at most their "
+              "number, and a whole one takes no keep",
+              false};
     case Verdict::kForeign:
       return {seq, ErrorCode::kDenied, "the session or the claim belongs to another user", false};
   }

@@ -23,6 +23,7 @@ enum class Verdict : std::uint8_t {
   kUnknownYet = 6,
   kTooMany = 7,
   kForeign = 8,
+  kPiecesDiffer = 9,
 };
 inline constexpr Verdict kLastStoredVerdict = Verdict::kBadOperation;
 

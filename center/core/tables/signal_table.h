@@ -33,11 +33,14 @@ class SignalTable {
     values_.insert({task, signal.name}, signal.value);
     bytes_ += bytes_of(signal);
   }
+  void remove(TaskId task, const std::string& name) {
+    const std::string* value = values_.find({task, name});
+    if (value == nullptr) return;
+    bytes_ -= bytes_of({name, *value});
+    values_.erase({task, name});
+  }
   void forget(TaskId task) {
-    for (const Signal& signal : of(task)) {
-      values_.erase({task, signal.name});
-      bytes_ -= bytes_of(signal);
-    }
+    for (const Signal& signal : of(task)) remove(task, signal.name);
   }
 
   [[nodiscard]] bool has_room_for(const Signal& signal) const {

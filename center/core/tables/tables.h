@@ -34,6 +34,7 @@
 #include "center/core/tables/signal_table.h"
 #include "center/core/tables/task_index.h"
 #include "center/core/tables/title_table.h"
+#include "center/core/tables/workflow_table.h"
 #include "center/core/views.h"
 #include "common/base/containers/paged_map.h"
 #include "common/base/hashes/hash64.h"
@@ -110,10 +111,17 @@ struct Suspension {
   static constexpr std::int64_t kNoEnd = -1;
 
   std::int64_t until_ms = kNoEnd;  // real time
-  std::string signal;
+  std::string signal;              // With `for_news`, this is only the name of the wait.
+  // The wait ends with the first of: news beyond `news`, `until_ms`, and if wanted the children's end.
+  bool for_news = false;
+  bool or_children = false;
+  std::uint64_t news = 0;
 
-  [[nodiscard]] bool is_for_children() const { return until_ms == kNoEnd && signal.empty(); }
+  [[nodiscard]] bool is_for_children() const {
+    return for_news ? or_children : until_ms == kNoEnd && signal.empty();
+  }
 };
+
 struct Progress {
   std::uint32_t percent = 0;
   std::string text;
@@ -162,6 +170,7 @@ struct Tables {
   PagedMap<TaskId, std::uint64_t> save_numbers;  // the highest of each current claim that has one
   PagedMap<TaskId, Suspension> suspensions;
   SignalTable signals;
+  WorkflowTable workflows;
   RateTable rates;
   LogTable logs;
   PagedMap<TaskId, Migration> migrations;
@@ -198,7 +207,8 @@ struct Tables {
            migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
            save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
            rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes() +
-           deaths.memory_bytes() + families.spared.memory_bytes() + death_notices.memory_bytes();
+           deaths.memory_bytes() + families.spared.memory_bytes() + death_notices.memory_bytes() +
+           workflows.memory_bytes();
   }
 };
 

@@ -61,7 +61,8 @@ std::uint64_t finished_bytes(const Tables& tables, std::uint32_t slot) {
   const std::uint64_t payload = row.keeps_payload ? pages.payload_bytes(row.task.offset()) : 0;
   const Checkpoint* steps = tables.checkpoints.find(row.task);
   return payload + (steps == nullptr ? 0 : steps->place.bytes) + row.result_bytes +
-         tables.logs.kept_bytes(row.task);
+         tables.logs.kept_bytes(row.task) + tables.workflows.piece_bytes(row.task) +
+         tables.workflows.inbox(row.task).bytes;
 }
 
 bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {
@@ -74,7 +75,7 @@ bool keeps_row(const QueueSettings& settings, Cause cause, bool has_result) {
       return false;
     case KeepFinished::kResults:
       // Explicit cancellations are rare, and the operator should be able to see the outcome.
-      return has_result || cause == Cause::kCancelled;
+      return has_result || cause == Cause::kCancelled || cause == Cause::kCleanedUp;
     case KeepFinished::kAll:
       break;
   }

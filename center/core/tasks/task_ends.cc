@@ -17,6 +17,7 @@ void forget_life(Tables& tables, TaskId task) {
   if (!tables.families.kept.empty())
     release_children(tables, task, tables.counters.newest_token().next());
   if (!tables.signals.empty()) tables.signals.forget(task);
+  tables.workflows.end(task);
   tables.keys.release(task);
   if (!tables.progress.empty()) tables.progress.erase(task);
   if (!tables.families.families.empty()) tables.families.families.erase(task);
@@ -67,7 +68,8 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   row.set_result(result);
   const QueueSettings& settings = tables.queues[facts.queue].settings;
   row.keeps_payload = settings.keep == KeepFinished::kAll;
-  if (!row.keeps_payload && work.since(Rules::k6) && cause == Cause::kCancelled) {
+  if (!row.keeps_payload && work.since(Rules::k6) &&
+      (cause == Cause::kCancelled || cause == Cause::kCleanedUp)) {
     // For a retry. A payload that can never fit would only push out every result.
     row.keeps_payload = true;
     if (settings.keep_bytes > 0 && finished_bytes(tables, slot) > settings.keep_bytes)
@@ -89,8 +91,9 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
 void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState state, Cause cause,
                   const ResultPlace& result) {
   forget_life(work.tables, task);
-  // A task that is forgotten looks whole, so the mark of a killed writer counts as a result.
+  // A task that is forgotten looks whole, so a killed writer or an unread message counts as a result.
   const bool has_result = result || work.tables.logs.kept_bytes(task) > 0 ||
+                          work.tables.workflows.inbox(task).messages > 0 ||
                           (facts.row != kNoSlot && work.tables.rows[facts.row].writer_killed);
   const bool stays = keeps_row(work.tables.queues[facts.queue].settings, cause, has_result);
   if (keep_for_parent(work.tables, task, facts, stays) || stays)

@@ -22,10 +22,10 @@ TaskFacts facts_of_row(const Tables& tables, std::uint32_t slot) {
 TaskState suspended_state(const Tables& tables, TaskId task, const Suspension& wait) {
   if (wait.is_for_children()) {
     const Family* family = tables.families.families.find(task);
-    const bool all_ended = family == nullptr || family->open + family->pending == 0;
-    return all_ended ? TaskState::kReady : TaskState::kBlocked;
+    if (family == nullptr || family->open + family->pending == 0) return TaskState::kReady;
   }
-  if (tables.signals.has(task, wait.signal)) return TaskState::kReady;
+  if (wait.for_news ? news_of(tables, task) > wait.news : tables.signals.has(task, wait.signal))
+    return TaskState::kReady;
   if (wait.until_ms == Suspension::kNoEnd) return TaskState::kBlocked;
   return wait.until_ms > tables.counters.real_ms ? TaskState::kDelayed : TaskState::kReady;
 }
@@ -97,6 +97,13 @@ const Shard* absent_checkpoint_shard(const Tables& tables, TaskId task) {
   if (saved == nullptr || !members.is_available(members.shard(task.shard()))) return nullptr;
   const Shard* shard = members.find_shard(saved->place.shard);
   return shard == nullptr || members.is_available(*shard) ? nullptr : shard;
+}
+
+std::pair<Millis, Millis> backoff_limits(const TaskLimits& own, const QueueSettings& settings) {
+  const Millis min(own.backoff_min_ms);
+  return {min != Millis(0) ? min : settings.backoff_min, own.backoff_max_ms != 0
+                                                             ? Millis(own.backoff_max_ms)
+                                                             : std::max(settings.backoff_max, min)};
 }
 
 Millis age_of(const Tables& tables, TaskId task) {

@@ -142,8 +142,23 @@ bool is_overtaken(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 inline bool has_steps(const Tables& tables, TaskId task) {
   const Checkpoint* saved = tables.checkpoints.find(task);
-  return saved != nullptr && saved->has_steps;
+  return saved != nullptr ? saved->has_steps : tables.workflows.has_pieces(task);
 }
+
+// Returns how many signals, messages and requests to cancel the task has received from Rules::k8 on.
+inline std::uint64_t news_of(const Tables& tables, TaskId task) {
+  const WorkflowRow* workflow = tables.workflows.find(task);
+  return workflow == nullptr ? 0 : workflow->news;
+}
+
+// Returns after how many failures the task is dead.
+inline std::uint32_t attempt_limit_of(const TaskLimits& own, const QueueSettings& settings) {
+  const std::uint32_t limit = own.max_attempts != 0 ? own.max_attempts : own.max_total_attempts;
+  return limit != 0 ? limit : settings.max_attempts;
+}
+
+// Returns the limits of the backoff: the task's own, or else its queue's.
+std::pair<Millis, Millis> backoff_limits(const TaskLimits& own, const QueueSettings& settings);
 
 // Returns the task's options row, or null.
 inline const OptionsRow* options_of(const Tables& tables, const TaskFacts& facts) {

@@ -16,12 +16,6 @@ WallTime not_before_of(const Counters& now, std::int64_t ready_at_ms, bool has_d
   return has_delay && ready_at_ms != 0 ? now.calendar_at(ready_at_ms) : WallTime{ready_at_ms};
 }
 
-std::uint32_t attempt_limit_of(const Tables& tables, const TaskRow& row) {
-  const TaskLimits& own = limits_of(tables, row);
-  const std::uint32_t limit = own.max_attempts != 0 ? own.max_attempts : own.max_total_attempts;
-  return limit != 0 ? limit : tables.queues[row.queue].settings.max_attempts;
-}
-
 void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
   view.attempt = row.attempt;
   view.failures = row.failures;
@@ -77,9 +71,16 @@ void add_sides(const Tables& tables, TaskId task, TaskView& view) {
     view.checkpoint_token = saved->token;
     view.has_steps = saved->has_steps;
   }
+  if (const WorkflowRow* workflow = tables.workflows.find(task); workflow != nullptr) {
+    view.checkpoint_pieces = static_cast<std::uint32_t>(workflow->pieces.size());
+    view.checkpoint_bytes += static_cast<std::uint32_t>(tables.workflows.piece_bytes(task));
+    view.has_steps |= !workflow->pieces.empty();
+    view.unread_messages = tables.workflows.inbox(task).messages;
+    view.cancel_requested = workflow->cancel_requested;
+  }
   if (const Suspension* wait = tables.suspensions.find(task); wait != nullptr) {
     view.suspended = true;
-    view.waits_for_signal = wait->signal;
+    (wait->for_news ? view.waits_at : view.waits_for_signal) = wait->signal;
     view.waits_for_children = wait->is_for_children();
   }
   if (const Progress* progress = tables.progress.find(task); progress != nullptr) {
@@ -143,7 +144,10 @@ void add_grant(const Tables& tables, const Session& session, const TaskRow& row,
     if (session.bearer)
       grant.created = tables.members.shard(row.task.shard()).tasks.created(row.task.offset());
     if (session.bearer && tables.counters.rules >= Rules::k8)
-      grant.attempt_limit = attempt_limit_of(tables, row);
+      grant.attempt_limit =
+          attempt_limit_of(limits_of(tables, row), tables.queues[row.queue].settings);
+    if (const WorkflowRow* workflow = tables.workflows.find(row.task); workflow != nullptr)
+      grant.checkpoint_pieces = static_cast<std::uint32_t>(workflow->pieces.size());
   }
   if (tables.checkpoints.empty() && tables.progress.empty()) return;
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {

@@ -33,6 +33,8 @@ std::string reason_of(Cause cause) {
       return "it was dead for longer than its queue's discard_dead_after";
     case Cause::kReplaced:
       return "a later task with the same key has replaced it";
+    case Cause::kCleanedUp:
+      return "it has followed a request to cancel";
     default:
       return "";
   }

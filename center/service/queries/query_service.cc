@@ -23,6 +23,8 @@ std::optional<TaskId> queried_task(const v1::Query& query) {
       return TaskId(query.task_result().task());
     case v1::Query::kTaskCheckpoint:
       return TaskId(query.task_checkpoint().task());
+    case v1::Query::kTaskWorkflow:
+      return TaskId(query.task_workflow().task());
     case v1::Query::kTaskHistory:
       return TaskId(query.task_history().task());
     case v1::Query::kTaskWait:

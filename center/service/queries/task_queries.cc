@@ -6,6 +6,7 @@
 
 #include "center/service/queries/answers.h"
 #include "center/storage/wire_values.h"
+#include "common/base/wire/wire_workflow.h"
 
 namespace baton::center {
 namespace {
@@ -25,7 +26,12 @@ Status check_kept(const v1::Query& query, const TaskView& task) {
   if (query.has_task_payload() && (task.deleted || (is_finished && !task.payload_kept)))
     return not_kept("payload");
   if (query.has_task_result() && task.deleted && task.result) return not_kept("result");
-  if (query.has_task_checkpoint() && task.deleted && task.checkpoint) return not_kept("checkpoint");
+  if (query.has_task_checkpoint() && task.deleted && task.checkpoint_bytes > 0)
+    return not_kept("checkpoint");
+  // A worker must not build on pieces that a later claim may be changing.
+  const Token token(query.task_checkpoint().token() | query.task_workflow().token());
+  if (token && (task.state != TaskState::kClaimed || task.token != token))
+    return {ErrorCode::kClaimSuperseded, "the claim has ended"};
   return {};
 }
 
@@ -55,11 +61,25 @@ void locate_result(const TaskView& task, const std::vector<ManagerView>& manager
   answer.set_result_cut(task.result_cut);
 }
 
-void locate_checkpoint(const TaskView& task, const std::vector<ManagerView>& managers,
+// Returns the location of the piece that has the byte at `offset`, and an empty result past the end.
+void locate_checkpoint(const Ledger& ledger, TaskView task, std::uint64_t offset,
                        v1::ChannelAnswer& answer) {
-  if (task.checkpoint) return locate_record(task, v1::RECORD_CHECKPOINT, managers, answer);
-  set_client_status({ErrorCode::kNotFound, "task " + to_string(task.task) + " has no checkpoint"},
-                    answer);
+  const std::vector<Piece> pieces = ledger.checkpoint_pieces(task.task);
+  if (pieces.empty()) {
+    return set_client_status(
+        {ErrorCode::kNotFound, "task " + to_string(task.task) + " has no checkpoint"}, answer);
+  }
+  for (const Piece& piece : pieces) {
+    if (offset < piece.place.bytes) {
+      task.checkpoint = piece.place;
+      task.checkpoint_token = piece.token;
+      answer.set_result_offset(static_cast<std::uint32_t>(offset));
+      return locate_record(task, v1::RECORD_CHECKPOINT, ledger.managers(/*removed_too=*/true),
+                           answer);
+    }
+    offset -= piece.place.bytes;
+  }
+  answer.mutable_answer()->mutable_result()->set_task(task.task.value());
 }
 
 }  // namespace
@@ -116,7 +136,10 @@ bool TaskQueries::try_answer(const TaskQuestion& question) {
   } else if (question.query.has_task_result()) {
     locate_result(found.value(), ledger().managers(/*removed_too=*/true), answer);
   } else if (question.query.has_task_checkpoint()) {
-    locate_checkpoint(found.value(), ledger().managers(/*removed_too=*/true), answer);
+    locate_checkpoint(ledger(), found.value(), question.query.task_checkpoint().offset(), answer);
+  } else if (question.query.has_task_workflow()) {
+    baton::to_wire(ledger().workflow(question.task, host_.since_entry()),
+                   answer.mutable_answer()->mutable_workflow());
   } else if (question.query.has_task_explain()) {
     explain(question, *answer.mutable_answer());
   } else {

@@ -90,7 +90,8 @@ void LossCount::step(const Ledger& ledger) {
 void LossCount::count_row(const Ledger& ledger, TaskId task) {
   const TaskView view = ledger.find(task).value();
   if (view.result && lost_.contains(view.result.shard)) loss_.set_results(loss_.results() + 1);
-  if (view.checkpoint && lost_.contains(view.checkpoint.shard))
+  const auto is_lost = [this](const Piece& piece) { return lost_.contains(piece.place.shard); };
+  if (std::ranges::any_of(ledger.checkpoint_pieces(task), is_lost))
     loss_.set_checkpoints(loss_.checkpoints() + 1);
   if (!lost_.contains(task.shard())) return;
   // step() has counted every payload as that of an unfinished task.

@@ -52,7 +52,8 @@ EventDetails details_of(const Entry& entry, const Transition& transition, std::s
                         const EventFacts* facts) {
   EventDetails details;
   if (transition.cause == Cause::kGranted) return details;
-  if (transition.cause == Cause::kSignal || transition.cause == Cause::kSignalled) {
+  if (transition.cause == Cause::kSignal || transition.cause == Cause::kMessage ||
+      transition.cause == Cause::kSignalled) {
     if (facts != nullptr) details.reason = last_signal_name(*facts, transition.first, place);
     return details;
   }

@@ -148,7 +148,7 @@ HistoryEvent TaskHistoryReader::event_of(const ArchivedEntry& record, const Entr
   event.transition.first = task_;
   event.transition.count = 1;
   // The last tick of a restored ledger is as old as its backup, and a signal may find the ledger idle.
-  if ((transition.cause == Cause::kRestored || transition.cause == Cause::kSignal) && record.facts)
+  if ((transition.cause == Cause::kRestored || is_note(transition)) && record.facts)
     event.times.calendar = std::max(event.times.calendar, record.facts->time);
   if (transition.from == TaskState::kNone) {
     WallTime stored{stored_ms(entry, task_.shard())};

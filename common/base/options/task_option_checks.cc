@@ -89,6 +89,7 @@ const char* broken_rule(const TaskOptions& options) {
   if (static_cast<bool>(options.parent) != static_cast<bool>(options.parent_token))
     return "a child must name its parent and the token of the parent's claim";
   if (options.with_completion && !options.parent) return "with_completion needs a parent";
+  if (options.over_limit && !options.parent) return "over_limit needs a parent";
   if (options.awaited && !options.parent) return "awaited needs a parent";
   if (options.awaited && !options.key.empty())
     return "an awaited child cannot have an idempotency key, which may name another task";

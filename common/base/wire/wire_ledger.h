@@ -105,6 +105,8 @@ void map_fields(auto& wire, Is<ActOn> auto& act) {
   if constexpr (requires { wire.user(); }) BATON_FIELD(user, act.user);
   if (kIsReading<decltype(wire)> || act.action == TaskAction::kSignal)
     BATON_FIELD(signal, act.signal);
+  if (kIsReading<decltype(wire)> || act.action == TaskAction::kMessage)
+    BATON_FIELD(task_message, act.message);
 }
 
 // Selects and returns the member of a v1::Command that holds this kind of session command.
@@ -164,6 +166,7 @@ void map_fields(auto& wire, Is<HeartbeatOutcome> auto& outcome) {
   BATON_FIELD(time_limit_ms, grant.time_limit);
   BATON_FIELD(progress, grant.progress);
   BATON_FIELD(signal, grant.signals);
+  BATON_FIELD(checkpoint_pieces, grant.checkpoint_pieces);
   if constexpr (requires { wire.session(); }) {
     BATON_FIELD(session, grant.session);
     BATON_FIELD(conn_epoch, grant.conn_epoch);
@@ -188,7 +191,7 @@ void map_fields(auto& wire, Is<HeartbeatOutcome> auto& outcome) {
 inline bool continues_run(const Grant& last, const Grant& next) {
   const auto is_fresh = [](const Grant& grant) {
     return grant.attempt == 1 && grant.expiries == 0 && !grant.checkpoint && grant.percent == 0 &&
-           grant.progress.empty() && grant.signals.empty();
+           grant.progress.empty() && grant.signals.empty() && grant.checkpoint_pieces == 0;
   };
   return id_follows(last.token, next.token) && id_follows(last.task, next.task) &&
          id_follows(last.number, next.number) && last.session == next.session &&

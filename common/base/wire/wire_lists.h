@@ -86,6 +86,10 @@ void map_fields(auto& wire, Is<TaskInfo> auto& info) {
   BATON_FIELD(tombstone, info.tombstone);
   BATON_FIELD(newer_task, info.newer_task);
   BATON_FIELD(overtaken, info.overtaken);
+  BATON_FIELD(checkpoint_pieces, info.checkpoint_pieces);
+  BATON_FIELD(waits_at, info.waits_at);
+  BATON_FIELD(unread_messages, info.unread_messages);
+  BATON_FIELD(cancel_requested, info.cancel_requested);
 }
 
 void map_fields(auto& wire, Is<QueueInfo> auto& info) {

@@ -14,6 +14,7 @@
 #include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_runs.h"
 #include "common/base/wire/wire_status.h"
+#include "common/base/wire/wire_workflow.h"
 
 namespace baton {
 
@@ -43,6 +44,7 @@ namespace baton {
   BATON_FIELD(save_number, operation.save_number);
   BATON_FIELD(signal, operation.signal);
   BATON_FIELD(grace_ms, operation.grace);
+  BATON_FIELD(workflow, operation.workflow);
   if constexpr (requires { wire.result_lsn(); }) {
     BATON_FIELD(reason, operation.reason);
     if (kIsReading<decltype(wire)> && wire.result_lsn() == 0) return;
@@ -55,7 +57,10 @@ namespace baton {
 template <class Message>
 OperationOutcome operation_outcome_from_wire(const Message& wire) {
   if (wire.code() != 0) return refused_operation(OpSeq(wire.seq()), status_from_wire(wire));
-  return {OpSeq(wire.seq()), ErrorCode::kOk, wire.message(), wire.finished_unknown()};
+  return {.seq = OpSeq(wire.seq()),
+          .message = wire.message(),
+          .finished_unknown = wire.finished_unknown(),
+          .news = wire.news()};
 }
 
 template <class Message>
@@ -67,6 +72,7 @@ void to_wire(const OperationOutcome& outcome, Message* out) {
     out->set_message(outcome.message);
   }
   out->set_finished_unknown(outcome.finished_unknown);
+  out->set_news(outcome.news);
 }
 
 // ---- runs (wire_runs.h) ----
@@ -78,12 +84,14 @@ inline bool continues_run(const Operation& last, const Operation& next) {
          id_follows(last.token, next.token) && last.wants_next == next.wants_next &&
          last.on_failed_child == next.on_failed_child && last.started == next.started &&
          last.lease == next.lease && last.result_cut == next.result_cut &&
-         last.writer_killed == next.writer_killed && last.cut_off == next.cut_off;
+         last.writer_killed == next.writer_killed && last.cut_off == next.cut_off &&
+         !last.workflow && !next.workflow;
 }
 
 inline bool continues_run(const OperationOutcome& last, const OperationOutcome& next) {
   return id_follows(last.seq, next.seq) && last.code == next.code && last.message.empty() &&
-         next.message.empty() && last.finished_unknown == next.finished_unknown;
+         next.message.empty() && last.finished_unknown == next.finished_unknown &&
+         last.news == next.news;
 }
 
 inline void advance_in_run(Operation& operation, std::uint32_t by) {
@@ -106,7 +114,7 @@ Result<std::size_t> count_operations(const Messages& operations) {
       if (run.length() != 0) return false;
     }
     return enum_from_wire<OperationKind>(run.kind()) == OperationKind::kAck &&
-           run.signal().empty() && run_fits(run.seq(), run.count()) &&
+           run.signal().empty() && !run.has_workflow() && run_fits(run.seq(), run.count()) &&
            run_fits(TaskId(run.task()), run.count()) && run_fits(run.token(), run.count());
   });
 }

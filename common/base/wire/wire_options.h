@@ -47,7 +47,8 @@ namespace baton {
   FIELD(max_delay, max_delay_ms)                \
   FIELD(awaited, awaited)                       \
   FIELD(tombstone, tombstone)                   \
-  FIELD(uid, uid)
+  FIELD(uid, uid)                               \
+  FIELD(over_limit, over_limit)
 
 void map_fields(auto& wire, Is<TaskOptions> auto& options) {
 #define BATON_USE(member, field) BATON_FIELD(field, options.member);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "client/admin/foresight.h"
-#include "common/base/task_signal.h"
 #include "gateway/http/api/call.h"
 #include "gateway/http/api/task_json.h"
 
@@ -156,23 +155,12 @@ Status act_on_task(Call& call, TaskAction action) {
   });
 }
 
-Status signal_task(Call& call) {
-  const Signal signal{call.name, call.has_body ? call.value : "true"};
-  BATON_RETURN_IF_ERROR(call.fields.check());
-  call.admin().signal(
-      call.task, signal, kAskTimeout,
-      call.reply.with([task = call.task](JsonWriter& json, client::TaskState state) {
-        write_state(json, task, state);
-      }));
-  return {};
-}
-
 Status act_on_tasks(Call& call) {
   using enum TaskAction;
   constexpr std::string_view kNames[] = {"cancel",   "redrive", "discard", "resume",
-                                         "complete", "kill",    "run-now"};
+                                         "complete", "kill",    "run-now", "request-cancel"};
   constexpr TaskAction kActions[] = {kCancel,   kRedrive, kDiscard, kResume,
-                                     kComplete, kKill,    kRunNow};
+                                     kComplete, kKill,    kRunNow,  kRequestCancel};
   const auto chosen = call.fields.choice("action", kNames);
   const std::vector<TaskId> tasks = call.fields.tasks("taskIds", kBatchItemsMax);
   const std::string reason = call.fields.text("reason").value_or("");

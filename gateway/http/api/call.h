@@ -77,7 +77,8 @@ struct Call {
   TaskId task = {};
   Token token = {};
   std::string topic = {};
-  std::string name = {};  // of a queue, manager, agent, entity, exchange, signal or schedule
+  std::string name =
+      {};  // of a queue, manager, agent, entity, exchange, signal, message or schedule
 };
 
 // new_tasks.cc
@@ -118,7 +119,11 @@ void read_last_lines(const Reply& reply, const client::TaskInfo& task,
 Status delete_task(Call& call);
 Status act_on_task(Call& call, TaskAction action);
 Status act_on_tasks(Call& call);
+
+// inbox.cc
 Status signal_task(Call& call);
+Status message_task(Call& call);
+Status show_workflow(Call& call);
 
 // dead.cc
 Status list_dead(Call& call);

@@ -4,7 +4,6 @@
 #include <memory>
 #include <utility>
 
-#include "gateway/http/api/json_reader.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_headers.h"
 #include "gateway/http/api/task_json.h"
@@ -55,6 +54,7 @@ void write_claims(JsonWriter& json, const std::vector<client::Delivery>& deliver
       json.number("attemptLimit", claim.attempt_limit).seconds("maxGrace", kGraceMax);
     if (claim.time_limit > Millis(0)) json.seconds("timeLimit", claim.time_limit);
     if (!claim.checkpoint.empty()) json.bytes("checkpoint", claim.checkpoint);
+    if (claim.checkpoint_pieces != 0) json.number("checkpointPieces", claim.checkpoint_pieces);
     write_signals(json, claim.signals);
     write_progress(json, claim.percent.value_or(0), claim.progress).end();
   }
@@ -69,6 +69,7 @@ client::ClaimWish read_wish(Fields& fields, const Exchange& exchange, std::uint3
   wish.wait = fields.duration("wait", kWaitMax).value_or(Millis(0));
   wish.tasks_max = fields.number("max", tasks_min, kSessionWindowMax).value_or(1);
   wish.lease = read_lease(fields);
+  wish.reads_pieces = parse_typed_count(exchange.request.header("baton-saved-steps")) >= 2U;
   return wish;
 }
 
@@ -88,19 +89,9 @@ std::vector<std::string> read_queues(Fields& fields) {
   return queues;
 }
 
-// Unlike the items of other lists, a type may contain commas and brackets.
 std::vector<std::string> read_types(Fields& fields) {
-  std::vector<std::string> types;
-  const Field* field = fields.find("types");
-  if (field == nullptr) return types;
-  JsonReader json(field->text);
-  bool is_valid = json.take('[');
-  while (is_valid && (types.empty() || json.take(','))) {
-    is_valid = types.size() < kBatchItemsMax && json.read_string(types.emplace_back()) &&
-               types.back().size() <= kTaskTextBytesMax;
-  }
-  fields.require(is_valid && json.take(']') && json.expect_end(),
-                 "types must be a JSON list of 1 to 1,024 strings, each of at most 200 bytes");
+  std::vector<std::string> types = fields.texts("types", kBatchItemsMax);
+  fields.require(!types.empty() || fields.find("types") == nullptr, "types must not be empty");
   return types;
 }
 

@@ -10,13 +10,16 @@ namespace {
 client::BearerClaims& claims_of(const Call& call) { return *call.reply.cluster.claims; }
 client::ShownClaim shown_in(const Call& call) { return {call.task, call.token}; }
 
-JsonWriter confirmed(client::ShownClaim claim) {
+JsonWriter confirmed(const client::ShownClaim& claim) {
   return JsonWriter().id("taskId", claim.task.value()).id("token", claim.token.value());
 }
 
 client::OperationCallback confirmation(const Call& call) {
   return [reply = call.reply, claim = shown_in(call)](const client::OperationResult& result) {
-    if (reply.passes(verdict_of(result))) reply.exchange->respond(confirmed(claim).response());
+    if (!reply.passes(verdict_of(result))) return;
+    JsonWriter json = confirmed(claim);
+    if (result.news != 0) json.number("news", result.news);
+    reply.exchange->respond(json.response());
   };
 }
 

@@ -11,6 +11,7 @@
 #include "common/base/text/suggest.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
+#include "gateway/http/api/json_reader.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {
@@ -202,6 +203,22 @@ std::vector<std::string> Fields::list(Name name, std::size_t max) {
   return items;
 }
 
+std::vector<std::string> Fields::texts(Name name, std::size_t max) {
+  std::vector<std::string> items;
+  const Field* field = find(name);
+  if (field == nullptr) return items;
+  JsonReader json(field->text);
+  bool is_valid = json.take('[');
+  while (is_valid && (items.empty() ? json.peek() != ']' : json.take(','))) {
+    is_valid = items.size() < max && json.read_string(items.emplace_back()) &&
+               items.back().size() <= kTaskTextBytesMax;
+  }
+  require(is_valid && json.take(']') && json.expect_end(),
+          std::string(name) + " must be a JSON list of up to " + std::to_string(max) +
+              " strings, each of at most 200 bytes");
+  return items;
+}
+
 std::optional<std::string> Fields::queue(Name name) {
   auto given = word(name);
   if (given) judge(name, validate_queue_name(*given));
@@ -219,6 +236,11 @@ std::string Fields::cursor() {
 bool Fields::came_as_json(Name name) const {
   const auto field = std::ranges::find(fields_, name, &Field::name);
   return field != fields_.end() && field->json && field->text != "null";
+}
+
+Token Fields::token() {
+  const std::optional<std::string> given = word("token");
+  return given ? judged("token", parse_token(*given)).value_or(Token()) : Token();
 }
 
 TaskId Fields::task(Name name) {

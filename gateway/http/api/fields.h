@@ -71,9 +71,12 @@ class Fields {
   // Returns the index of the value in `words`, ignoring letter case.
   std::optional<std::size_t> choice(Name name, std::span<const std::string_view> words);
   std::vector<std::string> list(Name name, std::size_t max);
+  // Reads a JSON list of strings of up to 200 bytes, which unlike list() may contain commas and brackets.
+  std::vector<std::string> texts(Name name, std::size_t max);
   std::optional<std::string> queue(Name name = "queue");
   std::string cursor();
   TaskId task(Name name);
+  Token token();
   std::vector<TaskId> tasks(Name name, std::size_t max);
 
   // Notes that the value of `name` is wrong, unless `status` is ok.

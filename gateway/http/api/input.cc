@@ -156,7 +156,6 @@ Result<Input> read_value_input(const Request& request) {
   input.has_body = !trimmed(text).empty();
   JsonReader json(text);
   if (input.has_body && !(json.read_value(input.value) && json.expect_end())) return json.error();
-  if (input.value == "null") return wrong("the value must not be null");
   return input;
 }
 

@@ -22,6 +22,7 @@ struct ListedOperation {
   client::ShownClaim claim;
   ClaimOperation run;  // empty for a check
   Status outcome;
+  std::uint64_t news = 0;
   ListedOperation* next = nullptr;  // of the same claim
 };
 
@@ -40,8 +41,7 @@ ListedOperation read_listed_operation(Fields& fields) {
     return item;
   }
   item.claim.task = fields.task("taskId");
-  if (const auto token = fields.word("token"))
-    item.claim.token = fields.judged("token", parse_token(*token)).value_or(Token());
+  item.claim.token = fields.token();
   fields.require(item.claim.task && item.claim.token, "taskId and token are required");
   if (*kind < std::size(kReaders)) item.run = kReaders[*kind](fields);
   item.outcome = fields.check();
@@ -101,6 +101,7 @@ class OperationList : public std::enable_shared_from_this<OperationList> {
       }
       item->run(claims_, item->claim,
                 [self = shared_from_this(), item](const client::OperationResult& result) {
+                  item->news = result.news;
                   self->finish(*item, verdict_of(result));
                 });
     }
@@ -161,6 +162,7 @@ class OperationList : public std::enable_shared_from_this<OperationList> {
     json.list("results");
     for (const ListedOperation& item : items_) {
       json.object();
+      if (item.news != 0) json.number("news", item.news);
       if (!item.outcome.ok()) Problem{item.outcome}.write(json.object("error")).end();
       json.end();
     }

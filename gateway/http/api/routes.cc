@@ -111,6 +111,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/tasks/{id}/result", show_result},
     {"GET", "/tasks/{id}/payload", show_payload},
     {"GET", "/tasks/{id}/checkpoint", show_checkpoint},
+    {"GET", "/tasks/{id}/workflow", show_workflow},
     {"GET", "/tasks/{id}/headers", show_headers},
     {"GET", "/tasks/{id}/logs", show_log},
 
@@ -125,6 +126,8 @@ constexpr Route kRoutes[] = {
     {"POST", "/tasks/{id}/run-now", with_action<act_on_task, TaskAction::kRunNow>},
     {"POST", "/tasks/{id}/migrate", migrate_task},
     {"POST", "/tasks/{id}/signals/{signal}", signal_task},
+    {"POST", "/tasks/{id}/messages/{message}", message_task},
+    {"POST", "/tasks/{id}/request-cancel", with_action<act_on_task, TaskAction::kRequestCancel>},
     {"POST", "/actions", act_on_tasks},
 
     {"GET", "/dead", list_dead},
@@ -209,7 +212,7 @@ enum class Names : std::uint8_t { kOneSegment, kWithSlashes };
 std::string_view take_part(std::string_view& path, std::string_view wanted, std::string_view rest,
                            Names names) {
   constexpr std::string_view kWithSlashes[] = {"{queue}",    "{name}",   "{topic}",   "{entity}",
-                                               "{exchange}", "{signal}", "{schedule}"};
+                                               "{exchange}", "{signal}", "{message}", "{schedule}"};
   if (names == Names::kOneSegment || std::ranges::count(kWithSlashes, wanted) == 0)
     return take_until(path, '/');
   if (path.ends_with('/')) path.remove_suffix(1);
@@ -267,7 +270,7 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
     } else if (wanted == "{exchange}") {
       call.name = percent_decoded(given, false);
       BATON_RETURN_IF_ERROR(validate_exchange_name(call.name));
-    } else if (wanted == "{signal}" || wanted == "{schedule}") {
+    } else if (wanted == "{signal}" || wanted == "{message}" || wanted == "{schedule}") {
       call.name = percent_decoded(given, false);
     } else if (wanted.starts_with('{')) {
       call.name = percent_decoded(given, false);
@@ -324,7 +327,7 @@ Status run(const Route& route, std::string_view path, Names names, Reply reply,
 }
 
 Result<Input> input_for(const Route& route, const Request& request) {
-  if (route.handle == signal_task) return read_value_input(request);
+  if (route.handle == signal_task || route.handle == message_task) return read_value_input(request);
   return read_input(request, route.handle == run_operations ? "operations" : "");
 }
 

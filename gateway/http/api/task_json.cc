@@ -7,7 +7,9 @@ namespace baton::http {
 namespace {
 
 void write_wait(JsonWriter& json, const client::TaskInfo& task, WallTime now) {
-  json.object("waitsFor").text_if_any("signal", task.waits_for_signal);
+  json.object("waitsFor")
+      .text_if_any("signal", task.waits_for_signal)
+      .text_if_any("step", task.waits_at);
   if (task.waits_for_children) json.flag("children", true);
   if (task.state == client::TaskState::kDelayed)
     json.time("until", WallTime{now.ms + task.ready_in.count()});
@@ -139,6 +141,9 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task, WallTime 
   if (task.writer_killed) json.flag("writerKilled", true);
   if (task.checkpoint_bytes > 0) json.number("checkpointBytes", task.checkpoint_bytes);
   if (task.has_steps) json.flag("hasSteps", true);
+  if (task.checkpoint_pieces > 0) json.number("checkpointPieces", task.checkpoint_pieces);
+  if (task.unread_messages > 0) json.number("unreadMessages", task.unread_messages);
+  if (task.cancel_requested) json.flag("cancelRequested", true);
   if (task.suspended) write_wait(json, task, now);
   write_signals(json, task.signals);
   write_worker(json, task.consumer, task.session);

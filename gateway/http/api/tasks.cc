@@ -367,9 +367,12 @@ Status show_payload(Call& call) {
 }
 
 Status show_checkpoint(Call& call) {
+  const auto offset = call.fields.long_number("offset", 0, Fields::kExactNumberMax);
+  const Token token = call.fields.token();
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.reply.cluster.contents->admin().task_checkpoint(
-      call.task, kAskTimeout, std::bind_front(reply_with_bytes, call.reply));
+  call.reply.cluster.contents->admin().checkpoint_piece(
+      call.task, offset.value_or(0), token, kAskTimeout,
+      std::bind_front(reply_with_bytes, call.reply));
   return {};
 }
 

@@ -56,6 +56,8 @@ Status check_save(const v1::Operation& save) {
   }
   if (save.step() && save.length() == 0)
     return bad_request("a step needs a checkpoint that is not empty");
+  if (save.workflow().has_keep() && save.length() == 0)
+    return bad_request("keep needs a checkpoint that is not empty");
   if (save.kind() == v1::SAVE && !save.checkpoint() && !save.has_percent() &&
       save.progress().empty()) {
     return bad_request("a save needs progress or a checkpoint");
@@ -110,6 +112,9 @@ Status check_demand(const v1::Demand& demand) {
 Status check_operation(const v1::Operation& operation) {
   if (operation.seq() == 0) return bad_request("operations are numbered from 1");
   if (!TaskId(operation.task()).valid()) return bad_request("no task has that id");
+  if (operation.has_workflow())
+    BATON_RETURN_IF_ERROR(
+        validate_workflow_options(baton::from_wire<WorkflowOptions>(operation.workflow())));
   switch (operation.kind()) {
     case v1::ACK:
       return check_ack(operation);

@@ -128,6 +128,10 @@ bool QueueRules::take(std::string_view queue, std::uint64_t payload_bytes) {
 
 bool QueueRules::take_for(const ProduceRequest& request, std::size_t item) {
   const std::uint64_t bytes = request.payloads[item].size();
+  if (request.options_of(item).over_limit) {
+    take(request.queue, bytes);  // Where there is room, the task uses it up as any other does.
+    return true;
+  }
   if (!request.options_of(item).latest) return take(request.queue, bytes);
   const std::optional<std::uint64_t> freed = replacements_.freed_by(request, item);
   const bool fits =

@@ -1,0 +1,157 @@
+#include "center/core/decisions/inbox.h"
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "center/core/tasks/history.h"
+#include "center/core/tasks/transition.h"
+#include "common/base/hashes/hash64.h"
+
+namespace baton::center {
+namespace {
+
+Status check_may_run(const Tables& tables, const TaskFacts& facts, const char* what) {
+  if (!facts.has_ended_for_good() && !is_acked(tables, facts)) return {};
+  if (!facts.queue) return {ErrorCode::kConflict, "the task has ended, and nothing of it is kept"};
+  const std::string state(facts.has_ended_for_good() ? to_string(facts.state) : "acked");
+  return {ErrorCode::kConflict, "the task is " + state + ", so it takes no " + what};
+}
+
+// Counts the news, and returns its number and time.
+Arrival arrive(Work& work, TaskId task, const std::string& name) {
+  WorkflowRow& workflow = work.tables.workflows.edit(task);
+  return {.name = name, .number = ++workflow.news, .clock_ms = work.real_ms() + workflow.ahead_ms};
+}
+
+// Records the news in the task's history, and ends a wait for it.
+void announce_news(Work& work, TaskId task, const TaskFacts& facts, Cause cause,
+                   const std::string& name) {
+  record_transition(work,
+                    {task, 1, TaskState::kNone, TaskState::kNone, cause, {}, {}, facts.queue});
+  if (!name.empty())
+    work.effects.signals.push_back({work.effects.transitions.size() - 1, task, name});
+  const Suspension* wait = work.tables.suspensions.find(task);
+  if (wait == nullptr || !facts.waits()) return;
+  if (wait->for_news || (cause == Cause::kSignal && wait->signal == name))
+    unblock(work, task, Cause::kSignalled);
+}
+
+bool is_to_be_cancelled(const Tables& tables, TaskId task) {
+  const WorkflowRow* workflow = tables.workflows.find(task);
+  return workflow != nullptr && workflow->cancel_requested;
+}
+
+Status check_room(const WorkflowTable& workflows, TaskId task, const Arrival& message) {
+  const WorkflowTable::Inbox inbox = workflows.inbox(task);
+  if (inbox.messages >= kInboxMessagesMax ||
+      inbox.bytes + message.name.size() + message.value.size() > kInboxBytesMax) {
+    return {ErrorCode::kRetryLater,
+            "the task's inbox is full: it holds 256 unread messages or 256 KiB"};
+  }
+  if (workflows.has_room_for(message)) return {};
+  return {ErrorCode::kRetryLater,
+          "the cluster is at its limit of 256 MiB of unread messages, or of 2,000,000 messages in "
+          "15 minutes"};
+}
+
+}  // namespace
+
+bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal) {
+  const std::string* value = tables.signals.all().find({task, signal.name});
+  return value != nullptr && *value != signal.value;
+}
+
+Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal) {
+  Tables& tables = work.tables;
+  BATON_RETURN_IF_ERROR(validate_signal(signal));
+  BATON_RETURN_IF_ERROR(check_may_run(tables, facts, "signal"));
+  if (tables.signals.has(task, signal.name)) return {};
+  if (tables.signals.of(task).size() >= kSignalsPerTaskMax)
+    return {ErrorCode::kTooLarge, "the task already has 32 signals, which is the limit"};
+  if (!tables.signals.has_room_for(signal)) {
+    return {ErrorCode::kRetryLater,
+            "the cluster keeps 256 MiB of signals, which is the limit: finish, cancel or discard "
+            "tasks that have some"};
+  }
+  tables.signals.add(task, signal);
+  if (work.since(Rules::k8)) {
+    Arrival arrival = arrive(work, task, signal.name);
+    tables.workflows.edit(task).signals.push_back(std::move(arrival));
+  }
+  announce_news(work, task, facts, Cause::kSignal, signal.name);
+  return {};
+}
+
+Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskMessage& message) {
+  Tables& tables = work.tables;
+  BATON_RETURN_IF_ERROR(validate_message(message));
+  Hash64 hash;
+  hash.add(message.id);
+  const WorkflowTable::MessageId id{task, hash.value()};
+  tables.workflows.forget_ids(work.real_ms());
+  if (tables.workflows.knows(id)) return {};
+  Status open = check_may_run(tables, facts, "message");
+  if (open.ok() && message.starts && is_to_be_cancelled(tables, task))
+    open = {ErrorCode::kConflict, "the task is being cancelled, so it would not read the message"};
+  if (!open.ok()) {
+    if (message.starts) tables.keys.give_up(task);
+    return open;
+  }
+  BATON_RETURN_IF_ERROR(check_room(tables.workflows, task, {message.name, message.value}));
+  Arrival arrival = arrive(work, task, message.name);
+  arrival.value = message.value;
+  arrival.starts = message.starts;
+  if (message.starts) tables.workflows.edit(task).last_start = arrival.number;
+  tables.workflows.add_message(task, std::move(arrival));
+  tables.workflows.remember(id, work.real_ms() + kMessageIdsKept.count());
+  announce_news(work, task, facts, Cause::kMessage, message.name);
+  return {};
+}
+
+Status request_cancel(Work& work, TaskId task, const TaskFacts& facts) {
+  if (facts.state == TaskState::kCancelled || is_to_be_cancelled(work.tables, task)) return {};
+  BATON_RETURN_IF_ERROR(check_may_run(work.tables, facts, "request to cancel"));
+  arrive(work, task, "");
+  work.tables.workflows.edit(task).cancel_requested = true;
+  announce_news(work, task, facts, Cause::kCancelRequested, "");
+  return {};
+}
+
+void take_from_inbox(Tables& tables, TaskId task, const WorkflowOptions& save) {
+  for (const std::uint64_t number : save.received) tables.workflows.remove_message(task, number);
+  for (const std::string& name : save.forget_signals) {
+    tables.signals.remove(task, name);
+    std::erase_if(tables.workflows.edit(task).signals,
+                  [&name](const Arrival& signal) { return signal.name == name; });
+  }
+}
+
+bool must_run_again(const Tables& tables, const Operation& ack) {
+  if (!ack.workflow || !ack.workflow->news) return false;
+  const WorkflowRow* workflow = tables.workflows.find(ack.task);
+  return workflow != nullptr && workflow->last_start > *ack.workflow->news;
+}
+
+void pass_cancel_on(Tables& tables, TaskId parent) {
+  const Family* family = tables.families.families.find(parent);
+  std::uint32_t left = family == nullptr ? 0 : family->open + family->pending;
+  auto at = tables.families.children.lower_bound({parent, TaskId()});
+  for (; left > 0 && !at.done() && at->first.first == parent; ++at) {
+    if (!is_unfinished(facts_of(tables, at->first.second).state)) continue;
+    tables.workflows.to_cancel[at->first.second] = {};
+    --left;
+  }
+}
+
+void continue_cancels(Work& work) {
+  PagedSet<TaskId>& children = work.tables.workflows.to_cancel;
+  while (!children.empty() && work.spend()) {
+    const TaskId child = children.begin()->first;
+    children.erase(child);
+    // A child that has ended meanwhile refuses, which does no harm.
+    static_cast<void>(request_cancel(work, child, facts_of(work.tables, child)));
+  }
+}
+
+}  // namespace baton::center
