@@ -13,12 +13,16 @@ from .sending.run import Run, SendManyError
 from .sending.task import Options, Task
 from .topic import Event, Topic
 from .webhooks import verify_webhook
+from .workflows.inbox import Arrival
 from .workflows.job import Job, current_job
+from .workflows.step_run import Step
+from .workflows.workflow import Winner
 
 __version__ = "0.5.0"
-__all__ = ["App", "BatonError", "Call", "CancelRequested", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options",
-           "OutcomeUnknown", "Postpone", "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "StepFailed", "Stopped", "Suspended",
-           "Task", "TaskCancelled", "TaskFailed", "TimeoutError", "Topic", "WaitTimedOut", "current_job", "verify_webhook"]
+__all__ = ["App", "Arrival", "BatonError", "Call", "CancelRequested", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options",
+           "OutcomeUnknown", "Postpone", "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Step", "StepFailed", "Stopped",
+           "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError", "Topic", "WaitTimedOut", "Winner", "current_job",
+           "verify_webhook"]
 
 # Up to 0.4.0 these modules were in no folder. Imports and pickles from that time name them so.
 for _path in ("transport.cluster", "transport.connection", "transport.settings", "transport.waiting", "sending.backend", "sending.run",

@@ -29,10 +29,10 @@ from .workflows.job import current_job
 
 
 class TaskDecorator:
-    """`app.task` or `app.declare`. Given options instead of a function, it returns a decorator that has them."""
+    """`app.task`, `app.workflow` or `app.declare`. Given options instead of a function, it returns a decorator that has them."""
 
-    def __init__(self, app: App, served: bool, options: Mapping[str, Any]) -> None:
-        self._app, self._served, self._options = app, served, options
+    def __init__(self, app: App, served: bool, options: Mapping[str, Any], is_workflow: bool = False) -> None:
+        self._app, self._served, self._options, self._is_workflow = app, served, options, is_workflow
 
     @overload
     def __call__(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> Task[P, R]: ...
@@ -47,7 +47,7 @@ class TaskDecorator:
     def __call__(self, *functions: Any, **given: Any) -> Any:
         options = merge(self._options, given)
         if not functions:
-            return TaskDecorator(self._app, self._served, options)
+            return TaskDecorator(self._app, self._served, options, self._is_workflow)
         function, = functions
         name, keeps_result = options.pop("name", getattr(function, "__name__", "")), options.pop("result", True)
         if not callable(function) or not 0 < len(utf8(name)) <= 200:
@@ -58,7 +58,8 @@ class TaskDecorator:
         task: Task[..., Any] = Task(self._app.internals.sender, function, name, options)
         schedule = define(self._app.name, task, timing) if timing else {}
         handler = Handler.of(function, lambda claim: task.parameters.prepare(current_job().arguments, claim.headers)(),
-                             lambda claim: task.parameters.read(arguments_of(claim)), options.get("queue") or "default", keeps_result)
+                             lambda claim: task.parameters.read(arguments_of(claim)), options.get("queue") or "default", keeps_result,
+                             (lambda arguments: task.call(**arguments).arguments) if self._is_workflow else None)
         self._app.internals.register(name, handler if self._served else None, function)
         self._app.internals.schedules.update(schedule)
         return task
@@ -90,6 +91,8 @@ class App:
         """Only for the package's own modules. It may change in any release."""
         self.task = TaskDecorator(self, served=True, options={})
         """Decorates a function that this app can send, and that its workers run."""
+        self.workflow = TaskDecorator(self, served=True, options={}, is_workflow=True)
+        """Like `task`, for a function with steps: whatever it has seen was saved first, and every replay sees the same."""
         self.declare = TaskDecorator(self, served=False, options={})
         """Decorates the signature of a task that this app can send, and that another program runs."""
         self.around_send = self._sender.hooks.add

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Coroutine
 from contextlib import AbstractContextManager, suppress
 from types import TracebackType
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote
 
 from .errors import BatonError
@@ -29,6 +29,7 @@ class WorkerExecution(Execution):
         super().__init__(claim, reporter, app)
         self._complete = complete
         self.interrupter = Interrupter(self)
+        self._steps: dict[str, str] = {}
 
     async def run(self, handler: Handler) -> Operation:
         await self._renew(handler.is_async)
@@ -75,6 +76,17 @@ class WorkerExecution(Execution):
                 if change.get("from") == "claimed" != change.get("to") and change["cause"] not in ("undelivered", "unreachable"):
                     last = change["cause"]
         return False
+
+    def watch_step(self, name: str, state: str) -> None:
+        before = self._worst_step()
+        self._steps[name] = state
+        if state == "saved":
+            del self._steps[name]
+        if (worst := self._worst_step()) != before:
+            self.reporter.progress(self.claim, {"op": "check", "steps": worst})
+
+    def _worst_step(self) -> Literal["none", "running", "overdue"]:
+        return "overdue" if "overdue" in self._steps.values() else "running" if self._steps else "none"
 
     def announce(self, ending: Operation) -> None:
         early = ending.copy()

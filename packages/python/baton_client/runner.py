@@ -30,7 +30,8 @@ from .transport.waiting import block
 from .values import logger
 from .worker import UNSTARTED
 from .worker.isolation import ATOMIC_WRITE, die_with_supervisor, leave_signals_to_supervisor, save_signals, send_whole
-from .worker.messages import Assign, Begin, Blocked, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, Up, from_line, to_line
+from .worker.messages import (Assign, Begin, Blocked, Draining, HandlerInfo, Lost, Message, Ready, Report, Save, Saved, Started, Up,
+                              from_line, to_line)
 from .worker.output import capture_logging, capture_streams
 from .workflows.job import running_job
 
@@ -45,6 +46,7 @@ class Runner:
         self._sending = threading.RLock()
         self._executions: dict[str, WorkerExecution] = {}
         self._last_stop = ""  # It may overtake its task, which comes on the other socket.
+        self._is_draining = False
         self._saves: dict[int, Future[int]] = {}
         self._save_numbers = itertools.count()
         self._pid = os.getpid()
@@ -130,6 +132,10 @@ class Runner:
                 self._last_stop = token
                 if (stopped := self._executions.get(token)) and stopped.interrupter.stop():
                     self._send(Blocked(token))
+            case Draining():
+                self._is_draining = True
+                for execution in list(self._executions.values()):
+                    execution.is_draining = True
             case Saved(number=number, problem=problem) if problem:
                 self._saves.pop(number).set_exception(from_problem(problem))
             case Saved(number=number, news=news):
@@ -141,6 +147,7 @@ class Runner:
     def _accept(self, task: Assign) -> WorkerExecution:
         execution = self._executions[task.token] = WorkerExecution(task.claim, self, self._app, self._complete)
         execution.lost |= self._last_stop == task.token
+        execution.is_draining |= self._is_draining
         return execution
 
     def _start(self, attempt: Coroutine[Any, Any, None]) -> None:

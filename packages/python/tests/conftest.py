@@ -13,6 +13,7 @@ from baton_client import App
 from baton_client.testing import dev_cluster
 from programs import Program
 from support import PATIENCE, ROOT
+from workflow_rig import rig  # noqa: F401
 
 
 @pytest.fixture(scope="session", autouse=True)

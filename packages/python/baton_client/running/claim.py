@@ -47,8 +47,11 @@ class Claim(NamedTuple):
     def __sentry_repr__(self) -> str:
         return repr(self)  # Sentry would list the items of a tuple.
 
+    def with_payload(self, payload: str) -> "Claim":
+        return self._replace(payload=payload, payload_base64="")
+
     def has_steps(self) -> bool:
-        return self.checkpoint.startswith('{"batonSteps":')
+        return self.checkpoint_pieces > 0 or self.checkpoint.startswith('{"batonSteps":')
 
 
 _FIELD_OF_MEMBER = {re.sub("_(.)", lambda found: found[1].upper(), name): name for name in Claim.__annotations__}
@@ -83,9 +86,12 @@ class Operation(TypedDict, total=False):
     childrenRead: bool
     cancelChildren: bool
     news: int
+    wait: str
     cancelled: bool
+    pausesTest: bool  # Only for `app.testing()`.
     # These are only for the supervisor, which removes them.
     memoryFull: bool
     busyFor: float
+    steps: Literal["none", "running", "overdue"]  # In a `check`: the worst that is true of a workflow's steps.
     frames: list[Frame]
     isEarly: bool  # The runner has yet to log this failure and to call the hooks. It then reports the failure again.

@@ -1,12 +1,15 @@
 """What a handler's process knows about an attempt that it runs."""
 
+import logging
 from concurrent.futures import Future
-from contextvars import ContextVar
-from typing import Protocol
+from contextvars import ContextVar, copy_context
+from typing import Literal, Protocol
 
-from ..endings import Stopped
+from ..endings import Stopped, outside_frames
 from ..sending.sender import Sender
+from ..values import logger
 from .claim import Claim, Operation
+from .masking import receivers_of
 
 
 class Reporter(Protocol):
@@ -23,6 +26,9 @@ class Context:
     def __init__(self, claim: Claim, reporter: Reporter, sender: Sender, keeps_log: bool) -> None:
         self.claim, self.reporter, self.sender, self._keeps_log = claim, reporter, sender, keeps_log
         self.lost = self.stopped = False
+        self.is_draining = False  # The worker is stopping, so no further step begins.
+        self.has_provisional_children = False  # They were spawned `with_completion`, so a handover would discard them.
+        self.module = ""  # That of the handler.
         self.failures, self.expiries = claim.failures, claim.expiries
         self.is_failure_logged = False  # Django logs the failures of its own tasks.
         self.has_own_checkpoint = bool(claim.checkpoint or claim.checkpoint_base64) and not claim.has_steps()
@@ -37,6 +43,20 @@ class Context:
 
     def log(self, line: str) -> None:
         self.write(line.removesuffix("\n") + "\n")
+
+    def log_error(self, level: int, what: str, reason: str = "", error: BaseException | None = None) -> None:
+        """Tells the application, and not the task's log. It may have set up only the loggers of its own modules."""
+        own = logging.getLogger(self.module)
+        source = own if not receivers_of(logger) and receivers_of(own) and own.isEnabledFor(level) else logger
+        (outside := copy_context()).run(running_context.set, None)
+        subject = self.claim.task_type or self.claim.task_name, self.claim.task_id, what
+        if error is None:
+            outside.run(source.log, level, "task %s (id %s) %s", *subject)
+        else:
+            outside.run(source.log, level, "task %s (id %s) %s: %s", *subject, reason, exc_info=(type(error), error, outside_frames(error)))
+
+    def watch_step(self, name: str, state: Literal["running", "overdue", "saved"]) -> None:
+        """A worker ends the attempt if a step of a workflow stays overdue, and does not count a crash in a step against the task."""
 
     def save(self, operation: Operation) -> Future[int]:
         """The answer is the number of signals, messages and cancel requests that the task has got so far."""

@@ -64,12 +64,15 @@ class Handler(NamedTuple):
     defaults: Object | None = None  # Options as REST names them, which the worker applies to a task that lacks them.
     bind: Callable[[Claim], Object] = arguments_of  # Makes `job.arguments`.
     module: str = ""  # That of the user's function.
+    restart_arguments: Callable[[Object], Object] | None = None  # Only a workflow has it. It checks them as a send would.
 
     @staticmethod
-    def of(function: object, invoke: Callable[[Claim], Any], bind: Callable[[Claim], Object], queue: str, keeps_result: bool) -> Handler:
+    def of(function: object, invoke: Callable[[Claim], Any], bind: Callable[[Claim], Object], queue: str, keeps_result: bool,
+           restart_arguments: Callable[[Object], Object] | None = None) -> Handler:
         if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
             raise invalid(_NO_GENERATORS)
-        return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result, None, bind, getattr(function, "__module__", ""))
+        return Handler(invoke, queue, inspect.iscoroutinefunction(function), keeps_result, None, bind, getattr(function, "__module__", ""),
+                       restart_arguments)
 
     def may_repeat(self, claim: Claim) -> bool:
         """Tells whether the task's own limits allow another attempt. A claim does not have those of its queue."""

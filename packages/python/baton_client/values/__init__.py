@@ -7,6 +7,7 @@ import math
 import re
 from collections.abc import Iterable
 from datetime import datetime, timedelta, timezone
+from time import time_ns
 from typing import Any, TypeAlias
 
 from ..errors import BatonError, invalid
@@ -44,6 +45,10 @@ def encode(value: object, what: str = "the request", limit: float = math.inf) ->
     if len(data) > limit:
         raise BatonError(f"{what} is too large: it has {len(data)} bytes, and the limit is {limit}", code="too_large")
     return data
+
+
+def wall_ms() -> int:
+    return time_ns() // 1_000_000
 
 
 def digest_of(texts: Iterable[str]) -> str:

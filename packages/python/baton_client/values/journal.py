@@ -19,6 +19,7 @@ _SMALL = 4096
 class Contents(NamedTuple):
     run: int  # The number of restarts.
     arguments: Object | None  # Those of the last restart.
+    news: int  # How many signals, messages and cancel requests had come when the run began.
     records: list[Object]
 
 
@@ -28,8 +29,9 @@ class Piece(NamedTuple):
     data: bytes
 
 
-def header_line(run: int, arguments: Object | None = None) -> bytes:
-    return encode({"batonSteps": _VERSION, "run": run} | ({} if arguments is None else {"arguments": arguments})) + b"\n"
+def header_line(run: int, arguments: Object | None = None, news: int = 0) -> bytes:
+    more: Object = {} if arguments is None else {"arguments": arguments}
+    return encode({"batonSteps": _VERSION, "run": run, **more, **({"news": news} if news else {})}) + b"\n"
 
 
 def line_of(encoded_records: Iterable[bytes]) -> bytes:
@@ -41,7 +43,7 @@ def parse(data: bytes) -> Contents:
     header, *saves = map(json.loads, lines or [header_line(0)])
     if header["batonSteps"] != _VERSION:
         raise BatonError("the task's steps were saved by a newer version of this package", code="unsupported_version")
-    return Contents(header["run"], header.get("arguments"), [record for save in saves for record in save])
+    return Contents(header["run"], header.get("arguments"), header.get("news", 0), [record for save in saves for record in save])
 
 
 def last_state(end: bytes) -> Object | None:

@@ -64,6 +64,7 @@ class Attempt:
         self.grace = 0.0
         # When the handler is interrupted, when `verdict` is reported in any case, and when the handler counts as hung.
         self.stop_at = self.end_at = self.evict_at = math.inf
+        self.is_in_step, self.overdue_at = False, math.inf  # When a step of a workflow has outlasted its timeout and the grace period.
         self.verdict: Operation | None = None  # How the attempt ends, once it is being stopped.
         self.stop_report: Operation | None = None
         self.failure: Failure | None = None
@@ -92,6 +93,10 @@ class Attempt:
         self.defaults = {name: value for name, value in defaults.items() if name not in own}
         self.time_limit = min(self.time_limit, self.defaults.get("executionTimeout") or math.inf)
 
+    def note_steps(self, state: str) -> None:
+        self.is_in_step = state != "none"
+        self.overdue_at = min(self.overdue_at, monotonic() + self.grace) if state == "overdue" else math.inf
+
     def held_until(self) -> float:
         """The latest time for an ending that the cluster still takes."""
         extension = self.claim.max_grace - _GRACE_MARGIN if self.claim.max_grace else _OLD_GRACE
@@ -100,7 +105,7 @@ class Attempt:
     def end(self, ending: Operation, runner_tells: bool = False) -> None:
         """Applies the handler's defaults to a failure, and has it told to the application unless the runner is doing that."""
         self.ending = ending = ending.copy()
-        if ending["op"] != "fail":
+        if ending["op"] != "fail" or ending.get("cancelled"):
             return
         if self._failures + 1 >= self.defaults.get("maxAttempts", math.inf):
             ending["dead"], ending["delay"] = True, None
@@ -119,10 +124,10 @@ class Attempt:
         """A notice counts as running and has a time limit like an attempt, because it runs the application's code. It holds no claim."""
         notice = copy.copy(self)
         notice.failure, notice.token, notice.time_limit = failure, f"{self.token} failed", NOTICE_TIMEOUT
-        notice.came_at = notice.end_at = notice.evict_at = math.inf
+        notice.came_at = notice.overdue_at = notice.end_at = notice.evict_at = math.inf
         notice.verdict = notice.ending = notice.telling = None
         notice.subject = self.subject or self
-        notice.held = notice.is_async = False
+        notice.held = notice.is_async = notice.is_in_step = False
         return notice
 
     def is_urgent(self) -> bool:

@@ -1,4 +1,4 @@
-"""Interrupts a handler that is to stop, in its asyncio task or its thread."""
+"""Interrupts a handler or a step that is to stop, in its asyncio task or its thread."""
 
 import asyncio
 import ctypes
@@ -7,21 +7,33 @@ import signal
 import sys
 import threading
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, Protocol
 
 from ..endings import Stopped
-from ..running.context import Context
 
 _STOP_SIGNAL = getattr(signal, "SIGURG", None)  # Applications leave it alone, and it does nothing by default.
 # Libraries such as psycopg cancel their work only for a KeyboardInterrupt. A plain Stopped must not be one: it would end a shared loop.
 _Interruption = type("Stopped", (Stopped, KeyboardInterrupt), {})
 coroutines: set[object] = set()  # The asyncio tasks of all attempts in this process.
+_in_main_thread: list[Callable[[], None]] = []  # A step's interrupter lies within that of its handler.
+
+
+class Stoppable(Protocol):
+    stopped: bool
+    lost: bool
+
+    def check_stop(self) -> None: ...
+
+
+def _on_signal(*_: object) -> None:
+    for interrupt in _in_main_thread[:]:
+        interrupt()
 
 
 class Interrupter:
-    def __init__(self, attempt: Context) -> None:
+    def __init__(self, attempt: Stoppable) -> None:
         self._attempt = attempt
         self._lock = threading.Lock()
         self._place: asyncio.Task[Any] | int | None = None  # The task or thread of the handler, while a stop may interrupt it.
@@ -29,8 +41,10 @@ class Interrupter:
     @contextmanager
     def around(self, is_async: bool) -> Iterator[None]:
         pid = os.getpid()
-        if _STOP_SIGNAL and not is_async and threading.current_thread() is threading.main_thread():
-            signal.signal(_STOP_SIGNAL, self._interrupt)
+        takes_signal = not is_async and threading.current_thread() is threading.main_thread()
+        if _STOP_SIGNAL and takes_signal:
+            signal.signal(_STOP_SIGNAL, _on_signal)
+            _in_main_thread.append(self._interrupt)
         try:
             self._place = asyncio.current_task() if is_async else threading.get_ident()
             self._attempt.check_stop()
@@ -40,6 +54,8 @@ class Interrupter:
                 _leave_fork(sys.exception())
             with self._lock:
                 self._place = None
+            if _STOP_SIGNAL and takes_signal:
+                _in_main_thread.remove(self._interrupt)
 
     def stop(self) -> bool:
         """Another thread calls this. Returns whether a different attempt blocks the loop, so that this one cannot take its cancellation."""
@@ -56,7 +72,7 @@ class Interrupter:
                 ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(place), ctypes.py_object(Stopped))
         return False
 
-    def _interrupt(self, *_: object) -> None:
+    def _interrupt(self) -> None:
         if isinstance(self._place, asyncio.Task):
             self._place.cancel()
         elif self._place and self._attempt.stopped:

@@ -67,6 +67,10 @@ class Lost(NamedTuple):
     stop: bool
 
 
+class Draining(NamedTuple):
+    """The worker is stopping, so no attempt begins a further step."""
+
+
 class Blocked(NamedTuple):
     """Another handler blocks the event loop, so the attempt cannot take its cancellation."""
     token: str
@@ -94,7 +98,7 @@ class Saved(NamedTuple):
     news: int = 0
 
 
-Message = Ready | Begin | Up | Assign | Started | Lost | Blocked | Report | Save | Saved
+Message = Ready | Begin | Up | Assign | Started | Lost | Draining | Blocked | Report | Save | Saved
 _KINDS: dict[str, type[Message]] = {kind.__name__: kind for kind in get_args(Message)}
 _ENCODER = json.JSONEncoder(ensure_ascii=False, separators=(",", ":"), default=astuple)
 

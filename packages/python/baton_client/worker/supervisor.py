@@ -21,7 +21,7 @@ from . import EXIT_TIMEOUT, UNSTARTED
 from .attempt import CLAIM_LOST, NOTICE_TIMEOUT, Attempt, Log
 from .deaths import Deaths, wishes_of
 from .health import serve_health
-from .messages import INTERRUPTED, Assign, Blocked, Failure, Lost, Message, Ready, Report, Save, Saved, Started
+from .messages import INTERRUPTED, Assign, Blocked, Draining, Failure, Lost, Message, Ready, Report, Save, Saved, Started
 from .pool import RunnerPool
 from .process import ChildProcess, Process
 from .session import Session
@@ -145,6 +145,8 @@ class Supervisor:
         drain = 0 if self._stopping else self._flags.drain
         self._stopping, self._drain_until = True, min(self._drain_until, monotonic() + drain)
         self._deaths.stop()
+        for process in {attempt.process for attempt in self._running.values() if attempt.process}:
+            process.tell(Draining())
         logger.info("stopping: %d running tasks have %g s to finish", len(self._running), drain)
 
     def _free_slots(self) -> int:
@@ -166,6 +168,10 @@ class Supervisor:
                 attempt.process.catch_up()
                 if not attempt.started:  # It never will, because its `start_by` has passed.
                     attempt.end_at, attempt.evict_at = now, math.inf
+            elif now >= attempt.overdue_at and not (attempt.verdict or attempt.telling):  # The step has had the grace period.
+                logger.warning("task %s: a step goes on after its timeout, so the attempt is cut off", attempt.id)
+                attempt.grace = 0
+                self._interrupt(attempt, returned(attempt.claim))
             elif now >= self._drain_until and not (attempt.verdict or attempt.failure or attempt.telling):
                 self._interrupt(attempt, returned(attempt.claim))
             if attempt.verdict and now >= attempt.end_at and attempt.token in self._running:
@@ -252,6 +258,8 @@ class Supervisor:
             case Report(operation=operation) if attempt and is_open:
                 if operation["op"] == "log":
                     attempt.log.append(operation["text"])
+                elif "steps" in operation:
+                    attempt.note_steps(operation["steps"])
                 else:
                     attempt.progress = operation
             case Save() if attempt and is_open:
@@ -280,7 +288,11 @@ class Supervisor:
 
     def _on_exit(self, process: Process, fate: str) -> None:
         for attempt in self._take_attempts(process):
-            self._end(attempt, attempt.verdict or {"op": "fail", "reason": f"the handler's process {fate}", "cutOff": True})
+            crash: Operation = {"op": "fail", "reason": f"the handler's process {fate}", "cutOff": True}
+            if attempt.is_in_step and not attempt.verdict:  # The next claim counts it as a failure of that step.
+                attempt.log.append(f"[baton: {crash['reason']} during a step]\n")
+                crash = returned(attempt.claim)
+            self._end(attempt, attempt.verdict or crash)
 
     def _take_attempts(self, process: Process) -> list[Attempt]:
         return [self._running.pop(token) for token, attempt in list(self._running.items()) if attempt.process is process]

@@ -5,15 +5,14 @@ from contextlib import suppress
 from typing import Any
 
 from ..endings import GiveUp, Postpone
-from ..errors import BatonError, from_problem, is_transient
+from ..errors import BatonError, ChildFailed, from_problem, is_transient
 from ..running.context import Context
-from ..sending.backend import ENDED, Backend
+from ..sending.backend import ENDED
 from ..sending.call import Call, Parent
 from ..sending.handler_sends import postpones_for_memory
 from ..sending.run import result_of
 from ..transport.waiting import Waiter
-from ..values import MIB, Object, digest_of, encode
-from .steps import outgrown
+from ..values import Object, digest_of, encode
 
 _PAUSE = 5
 _ROUND = 1000
@@ -24,9 +23,19 @@ _REASONS_MAX = 100
 _REASON_LENGTH_MAX = 500
 
 
-def postponed(context: Context, gather: Object, why: str) -> Postpone:
-    context.log(f"[baton: postponed, because the children of {gather['name']!r} {why}]")
-    return Postpone(_PAUSE)
+def postponed(context: Context, why: str, delay: float = _PAUSE) -> Postpone:
+    context.log(f"[baton: postponed, because {why}]")
+    return Postpone(delay)
+
+
+def outgrown(name: str, size: int, limit: int) -> GiveUp:
+    return GiveUp(f"the step {name!r} does not fit into the checkpoint: the steps need at least {size} bytes, and the limit is {limit}")
+
+
+def child_failed(gather: Object) -> ChildFailed:
+    failed, first = gather["failed"], gather["failed"][0]
+    return ChildFailed(f"{len(failed)} of {gather['total']} children of {gather['name']!r} failed, first task {first['id']}: "
+                       f"{first['reason']}", reason=first["reason"], failures=failed, results=gather["value"])
 
 
 def _is_outage(error: BatonError) -> bool:
@@ -34,7 +43,7 @@ def _is_outage(error: BatonError) -> bool:
     return error.cause == "disk_full" or (is_transient(error) and error.cause != "queue_has_limit")
 
 
-async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: Object, calls: Sequence[Call[Any]]) -> None:
+async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: Object, calls: Sequence[Call[Any]], run: int = 0) -> None:
     """The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them."""
     batch = calls[len(gather["value"]):][:_ROUND]
     batch = batch[:await _room_for(waiter, context, batch)]
@@ -42,7 +51,7 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
         digest = digest_of(text for call in calls for text in (call.name, call.payload))
         if gather.setdefault("digest", digest) != digest:
             raise GiveUp(f"the list of the gather {gather['name']!r} has changed since its first children ran: build it from a step")
-    children = [call.as_child(parent, with_completion=True, awaited=True, **_uid_of_child(context, gather, index, call))
+    children = [call.as_child(parent, with_completion=True, awaited=True, **_uid_of_child(context, run, gather, index, call))
                 for index, call in enumerate(batch, len(gather["value"]))]
     try:
         gather["children"] = [run.id for run in await context.sender.send(waiter, children)]
@@ -50,13 +59,14 @@ async def send_round(waiter: Waiter, context: Context, parent: Parent, gather: O
         if error.code in ("invalid_argument", "too_large"):
             raise GiveUp(f"a child of the gather {gather['name']!r} was refused: {error}") from None
         if _is_outage(error) and not postpones_for_memory(error):
-            raise postponed(context, gather, f"cannot be sent: {error}") from None
+            raise postponed(context, f"the children of {gather['name']!r} cannot be sent: {error}") from None
         raise
 
 
-def _uid_of_child(context: Context, gather: Object, index: int, call: Call[Any]) -> Object:
+def _uid_of_child(context: Context, run: int, gather: Object, index: int, call: Call[Any]) -> Object:
     """A restore may make the parent send the child again, under another id. The list may then have other work in this place."""
-    return {"uid": digest_of([context.claim.uid, gather["name"], str(index), call.name, call.payload])} if context.claim.uid else {}
+    place = [*[str(run)] * (run > 0), gather["name"], str(index)]
+    return {"uid": digest_of([context.claim.uid, *place, call.name, call.payload])} if context.claim.uid else {}
 
 
 async def _room_for(waiter: Waiter, context: Context, calls: Sequence[Call[Any]]) -> int:
@@ -72,17 +82,20 @@ async def _room_for(waiter: Waiter, context: Context, calls: Sequence[Call[Any]]
     return room
 
 
-async def read_round(waiter: Waiter, backend: Backend, gather: Object) -> bool:
+async def read_round(waiter: Waiter, context: Context, gather: Object, limit: int) -> bool:
     """Adds the children's outcomes to the gather. Returns False, and changes nothing, if a child has not ended."""
     outcomes, size = [], 0
-    for child in gather["children"]:
-        task = await backend.outcome(waiter, child)
-        if task["status"] not in ENDED:
-            return False
-        size += len(task.get("result", ""))
-        if size > MIB:
-            raise outgrown(gather["name"], size)
-        outcomes.append(_outcome_of(task))
+    try:
+        for child in gather["children"]:
+            task = await context.sender.backend.outcome(waiter, child)
+            if task["status"] not in ENDED:
+                return False
+            size += len(task.get("result", ""))
+            if size > limit:
+                raise outgrown(gather["name"], size, limit)
+            outcomes.append(_outcome_of(task))
+    except BatonError as error:
+        raise postponed(context, f"the children of {gather['name']!r} cannot be read: {error}") if error.retryable else error from None
     for child, (value, reason) in zip(gather.pop("children"), outcomes):
         if reason is not None:
             _add_failure(gather, len(gather["value"]), child, reason)
@@ -95,7 +108,7 @@ async def reread_failed(waiter: Waiter, context: Context, gather: Object) -> Non
     for failure in gather.pop("failed"):
         task = await context.sender.backend.outcome(waiter, failure["id"])
         if task["status"] not in ENDED:
-            raise postponed(context, gather, "are running again")
+            raise postponed(context, f"the children of {gather['name']!r} are running again")
         gather["value"][failure["index"]], reason = _outcome_of(task)
         if reason is not None:
             _add_failure(gather, failure["index"], failure["id"], reason)

@@ -11,19 +11,19 @@ import logging
 import re
 import threading
 import traceback
-from collections.abc import Awaitable, Callable, Coroutine, Iterable
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import AbstractContextManager, nullcontext
 from contextvars import ContextVar, copy_context
 from datetime import datetime
-from typing import Any, Protocol, cast, overload
+from typing import Any, NoReturn, Protocol, TypeAlias, cast, overload
 
-from ..endings import Postpone, decisive, outside_frames
+from ..endings import GiveUp, Postpone, decisive, outside_frames
 from ..errors import BatonError, ClaimLost, TaskFailed, invalid
 from ..running.claim import Claim, Operation
 from ..running.context import Context, Reporter, running_context
 from ..running.handler import ENQUEUED_HEADER, Handler, failure_of, is_last_failure
-from ..running.masking import masked, receivers_of
+from ..running.masking import masked
 from ..sending.call import Call, R
 from ..sending.handler_sends import HandlerSends, handler_sends, postpones_for_memory
 from ..sending.hooks import Hooks
@@ -35,10 +35,14 @@ from ..values import MIB, Duration, Object, check_name, digest_of, encode, logge
 from ..values.annotations import hint_of_function
 from ..values.reloading import Functions
 from ..values.typed import Reader, reader
-from .workflow import EXCLUSIVE, Workflow, step_suffix
+from .calls import step_options
+from .flow import EXCLUSIVE, Flow, step_suffix
+from .inbox import Arrival
+from .step_run import MEMORY_FULL_DELAY, Step, current_run
+from .task_rules.task_flow import TaskFlow
+from .workflow import Winner, Workflow, misfit
 
-# A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones.
-_MEMORY_FULL_DELAY = 60
+StepFunction: TypeAlias = Callable[[], T] | Callable[[Step], T]
 _making_workflow = threading.Lock()
 running_job: ContextVar[Job | None] = ContextVar("baton_job", default=None)
 
@@ -74,7 +78,7 @@ class Job:
     @functools.cached_property
     def arguments(self) -> Object:
         """The arguments by name, as the handler gets them."""
-        return self._handler.bind(self._claim)
+        return self._handler.bind(self._execution.claim)
 
     @property
     def lost(self) -> bool:
@@ -119,67 +123,130 @@ class Job:
         self._execution.log(str(text))
 
     def spawn(self, call: Call[R], with_completion: bool = False) -> Run[R]:
-        """Sends a child, for which this task's success then waits. With `with_completion`, it runs only if this attempt succeeds."""
+        """Sends a child, for which this task's success then waits. With `with_completion`, it runs only if this attempt succeeds.
+
+        In a workflow, it is a step of its own unless it is inside one, so a replay sends nothing.
+        """
         return block(self._spawn(BLOCKING, call, with_completion))
 
-    async def spawn_async(self, call: Call[R], with_completion: bool = False) -> Run[R]:
-        return await self._spawn(ASYNC, call, with_completion)
+    def spawn_async(self, call: Call[R], with_completion: bool = False) -> Coroutine[Any, Any, Run[R]]:
+        return self._spawn(ASYNC, call, with_completion)
 
-    def step(self, name: str, function: Callable[[], T], *, returns: object = None) -> T:
+    def step(self, name: str, function: StepFunction[T], *, attempts: int | None = None, backoff: Duration | None = None,
+             timeout: Duration | None = None, returns: object = None) -> T:
         """Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once.
 
-        The JSON is converted to the type `returns`, or in an app with `convert`, by the function's annotation.
+        In a workflow, the function may take a `Step`, `attempts` and `backoff` default to the task's, and a final failure raises
+        StepFailed. The JSON is converted to the type `returns`, or in an app with `convert`, by the function's annotation.
         """
-        return cast(T, block(self._step(BLOCKING, name, function, returns)))
+        return cast(T, block(self._step(BLOCKING, name, function, step_options(attempts, backoff, timeout), returns)))
 
     @overload
-    def step_async(self, name: str, function: Callable[[], Awaitable[T]], *, returns: object = None) -> Coroutine[Any, Any, T]: ...
-    @overload
-    def step_async(self, name: str, function: Callable[[], T], *, returns: object = None) -> Coroutine[Any, Any, T]: ...
+    def step_async(self, name: str, function: StepFunction[Awaitable[T]], *, attempts: int | None = None, backoff: Duration | None = None,
+                   timeout: Duration | None = None, returns: object = None) -> Coroutine[Any, Any, T]: ...
 
-    def step_async(self, name: str, function: Callable[[], Any], *, returns: object = None) -> Any:
-        return self._step(ASYNC, name, function, returns)
+    @overload
+    def step_async(self, name: str, function: StepFunction[T], *, attempts: int | None = None, backoff: Duration | None = None,
+                   timeout: Duration | None = None, returns: object = None) -> Coroutine[Any, Any, T]: ...
+
+    def step_async(self, name: str, function: StepFunction[Any], *, attempts: int | None = None, backoff: Duration | None = None,
+                   timeout: Duration | None = None, returns: object = None) -> Any:
+        return self._step(ASYNC, name, function, step_options(attempts, backoff, timeout), returns)
+
+    def race(self, steps: Mapping[str, StepFunction[Any]], *, attempts: int | None = None, backoff: Duration | None = None,
+             timeout: Duration | None = None) -> Winner:
+        """Runs these steps in threads, and returns the first that ends, or raises its StepFailed. The others finish their attempt."""
+        return block(self._race(BLOCKING, steps, step_options(attempts, backoff, timeout)))
+
+    def race_async(self, steps: Mapping[str, StepFunction[Any]], *, attempts: int | None = None, backoff: Duration | None = None,
+                   timeout: Duration | None = None) -> Coroutine[Any, Any, Winner]:
+        return self._race(ASYNC, steps, step_options(attempts, backoff, timeout))
 
     def sleep(self, name: str, duration: Duration) -> None:
         """Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps."""
-        block(self._execution.as_workflow().sleep(BLOCKING, name, duration))
+        block(self._execution.with_steps().sleep(BLOCKING, name, duration))
 
-    async def sleep_async(self, name: str, duration: Duration) -> None:
-        await self._execution.as_workflow().sleep(ASYNC, name, duration)
+    def sleep_async(self, name: str, duration: Duration) -> Coroutine[Any, Any, None]:
+        return self._execution.with_steps().sleep(ASYNC, name, duration)
 
     def wait(self, name: str, timeout: Duration | None = None) -> Any:
         """Gives up the slot until the task has the signal of this name. Returns its value, or None at the timeout."""
-        return block(self._execution.as_workflow().wait(BLOCKING, name, timeout))
+        return block(self._execution.with_steps().wait(BLOCKING, name, timeout))
 
-    async def wait_async(self, name: str, timeout: Duration | None = None) -> Any:
-        return await self._execution.as_workflow().wait(ASYNC, name, timeout)
+    def wait_async(self, name: str, timeout: Duration | None = None) -> Coroutine[Any, Any, Any]:
+        return self._execution.with_steps().wait(ASYNC, name, timeout)
+
+    def receive(self, name: str, timeout: Duration | None = None) -> Any:
+        """Takes the next message of this name, and gives up the slot until there is one. Raises WaitTimedOut at the timeout."""
+        return block(self._workflow("job.receive()").receive(BLOCKING, name, timeout))
+
+    def receive_async(self, name: str, timeout: Duration | None = None) -> Coroutine[Any, Any, Any]:
+        return self._workflow("job.receive()").receive(ASYNC, name, timeout)
+
+    def wait_any(self, name: str, *, signals: Sequence[str] = (), messages: Sequence[str] = (), timeout: Duration | None = None) -> Arrival:
+        """Gives up the slot until the first of these signals, these messages or the timeout."""
+        return cast(Arrival, block(self._workflow("job.wait_any()").wait_any(BLOCKING, name, signals, messages, timeout)))
+
+    def wait_any_async(self, name: str, *, signals: Sequence[str] = (), messages: Sequence[str] = (),
+                       timeout: Duration | None = None) -> Coroutine[Any, Any, Arrival]:
+        return self._workflow("job.wait_any()").wait_any(ASYNC, name, signals, messages, timeout)
 
     def gather(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
         """Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or raises ChildFailed."""
         return block(self._gather(BLOCKING, name, list(calls)))
 
-    async def gather_async(self, name: str, calls: Iterable[Call[R]]) -> list[R]:
-        return await self._gather(ASYNC, name, list(calls))
+    def gather_async(self, name: str, calls: Iterable[Call[R]]) -> Coroutine[Any, Any, list[R]]:
+        return self._gather(ASYNC, name, list(calls))
+
+    def set_state(self, value: object) -> None:
+        """Sets what `run.state()` reads. It is published with the workflow's next step, wait or end."""
+        self._workflow("job.set_state()").set_state(value)
+
+    def restart(self, /, **arguments: object) -> NoReturn:
+        """Drops the saved steps once steps and children have ended, and runs the workflow from its start with these arguments."""
+        workflow = self._workflow("job.restart()")
+        if step_suffix.get() is not None:
+            workflow.stop(GiveUp("job.restart() is inside a step, which a replay skips: move it out of the step's function"))
+        assert self._handler.restart_arguments
+        workflow.restart(self._handler.restart_arguments(arguments))
 
     def key(self, name: str) -> str:
         """An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys."""
-        if self._execution.workflow and step_suffix.get() is None:
-            self._execution.workflow.note_outside_key(check_name(name), has_context=running_job.get() is self)
-        return digest_of([self.id, self.name, self._claim.payload, check_name(name) + (step_suffix.get() or "")])
+        flow, unique = self._execution.flow, check_name(name) + (step_suffix.get() or "")
+        if flow and step_suffix.get() is None:
+            flow.note_outside_key(name, has_context=running_job.get() is self)
+        return flow.key(unique) if isinstance(flow, Workflow) else digest_of([self.id, self.name, self._claim.payload, unique])
 
-    def _step(self, waiter: Waiter, name: str, function: Callable[[], Any], returns: object) -> Coroutine[Any, Any, Any]:
-        read: Reader | None = None
-        if returns is not None or self._execution.sender.converts:
-            read = reader(f"the result of the step {name!r}", lambda: hint_of_function(function, "return") if returns is None else returns)
-        return self._execution.as_workflow().step(waiter, name, function, read)
+    def _workflow(self, what: str) -> Workflow:
+        if not isinstance(flow := self._execution.flow, Workflow):
+            raise invalid(f"{what} works only in the handler of an app.workflow, and not in an app.task")
+        return flow
 
-    async def _gather(self, waiter: Waiter, name: str, calls: list[Call[R]]) -> list[R]:
-        results = await self._execution.as_workflow().gather(waiter, self, name, calls)
+    def _reader(self, name: str, function: Callable[..., Any], returns: object) -> Reader:
+        """A wrong annotation fails the attempt after the save, so that correcting it does not repeat the step."""
+        if returns is None and not self._execution.sender.converts:
+            return lambda value: value
+        read = reader(f"the result of the step {name!r}", lambda: hint_of_function(function, "return") if returns is None else returns)
+        return self._execution.with_steps().fatal_errors()(read)
+
+    def _step(self, waiter: Waiter, name: str, function: Callable[..., Any], options: Object, returns: object) -> Coroutine[Any, Any, Any]:
+        step = (self._workflow("a step with attempts, a backoff or a timeout").step(waiter, name, function, options) if options
+                else self._execution.with_steps().step(waiter, name, function))
+        return _then(step, self._reader(name, function, returns))
+
+    def _race(self, waiter: Waiter, steps: Mapping[str, Callable[..., Any]], options: Object) -> Coroutine[Any, Any, Winner]:
+        return _then(self._workflow("job.race()").race(waiter, steps, options),
+                     lambda winner: Winner(winner.name, self._reader(winner.name, steps[winner.name], None)(winner.value)))
+
+    def _gather(self, waiter: Waiter, name: str, calls: list[Call[R]]) -> Coroutine[Any, Any, list[R]]:
         readers = itertools.chain((call.read_result for call in calls), itertools.repeat(None))  # A replay may have fewer calls.
-        return [read(result) if read else result for result, read in zip(results, readers)]
+        return _then(self._execution.with_steps().gather(waiter, self, name, calls),
+                     lambda results: [read(result) if read else result for result, read in zip(results, readers)])
 
     def _refuse_steps(self) -> None:
-        if self._execution.workflow or self._claim.has_steps():
+        if isinstance(self._execution.flow, Workflow):
+            raise invalid("an app.workflow cannot use job.save() or job.checkpoint: return the value from a step, or use job.set_state()")
+        if self._execution.flow or self._claim.has_steps():
             raise invalid(EXCLUSIVE)
 
     async def _save(self, waiter: Waiter, value: object) -> None:
@@ -189,14 +256,37 @@ class Job:
         await waiter.result(self._execution.save({"op": "checkpoint", "checkpoint": checkpoint}))
         self._checkpoint = checkpoint
 
-    async def _spawn(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Run[R]:
-        in_step = step_suffix.get() is not None
+    def _spawn(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Coroutine[Any, Any, Run[R]]:
+        if not isinstance(flow := self._execution.flow, Workflow):
+            return self._send_child(waiter, call, with_completion)
+        if with_completion:
+            raise invalid("an app.workflow cannot spawn with_completion, since it has many attempts: spawn the child as its last step")
+        if step_suffix.get() is not None:
+            return self._send_child(waiter, call, False)
+
+        def send() -> Any:
+            sending = _then(self._send_child(waiter, call, False), lambda run: run.id)
+            return sending if waiter is ASYNC else block(sending)
+
+        return _then(flow.step(waiter, utf8(f"spawn {call.name}")[:200].decode(errors="ignore"), send),
+                     lambda child: Run(self._execution.sender.backend, child, _read=call.read_result))
+
+    async def _send_child(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Run[R]:
+        in_step, flow, fields = step_suffix.get() is not None, self._execution.flow, {}
         if in_step and with_completion:
             raise invalid("a step cannot spawn with_completion: a later failure would discard the child, and the step would stay saved")
-        if self._execution.workflow and not in_step:
-            self._execution.workflow.check_active()
-        child = call.as_child(self, with_completion) if self.token else call  # A dead task's hook has no claim to be a parent with.
+        if flow and not in_step:
+            flow.check_active()
+        if run := current_run.get():
+            run.children += 1
+            fields["uid"] = digest_of([run.step.key, str(run.children), call.name, call.payload])
+        self._execution.has_provisional_children |= with_completion
+        child = call.as_child(self, with_completion, **fields) if self.token else call  # A dead task's hook has no claim.
         return (await self._execution.sender.send(waiter, [child]))[0]
+
+
+async def _then(outcome: Awaitable[Any], read: Callable[[Any], T]) -> T:
+    return read(await outcome)
 
 
 class Application(Protocol):
@@ -207,51 +297,63 @@ class Application(Protocol):
 
 
 class Execution(Context):
-    """Runs a handler once, and tells the application if that fails. It gets a workflow only if the task uses steps."""
-    workflow: Workflow | None = None
+    """Runs a handler once, and tells the application if that fails. An `app.task` gets a flow only if it uses steps."""
+    flow: Flow | None = None
     passed_on: tuple[type[BaseException], ...] = (KeyboardInterrupt, asyncio.CancelledError)  # These end the test that runs the task.
 
     def __init__(self, claim: Claim, reporter: Reporter, app: Application) -> None:
         super().__init__(claim, reporter, app.sender, app.task_logs)
         self._app = app
 
-    def as_workflow(self) -> Workflow:
+    def with_steps(self) -> Flow:
         with _making_workflow:
-            self.workflow = self.workflow or Workflow(self)
-            return self.workflow
+            self.flow = self.flow or TaskFlow(self)
+            return self.flow
+
+    async def _load_workflow(self, waiter: Waiter) -> None:
+        """It comes before the hooks, which see the arguments of the last restart."""
+        self.flow = workflow = await Workflow.load(waiter, self)
+        if workflow.arguments is not None:
+            self.claim = self.claim.with_payload(encode(workflow.arguments).decode())
 
     async def run(self, handler: Handler) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
-        job = Job(self, handler)
+        job, self.module = Job(self, handler), handler.module
         outer_job, outer_context = running_job.set(job), running_context.set(self)
         outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
         waiter, inside = ASYNC if handler.is_async else BLOCKING, None
         try:
+            if handler.restart_arguments:
+                await self._load_workflow(waiter)
+            elif self.claim.checkpoint_pieces:
+                raise misfit(self, "its steps were saved by an app.workflow, and this worker has an app.task of that name")
             with self._app.run_hooks.around(job):
                 try:
-                    if self.claim.has_steps():
-                        await self.as_workflow().resume(waiter)
+                    if not handler.restart_arguments and self.claim.has_steps():
+                        await cast(TaskFlow, self.with_steps()).resume(waiter)
                     with self.interruptible(handler):
                         value = handler.invoke(self.claim)
                         if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
                             value = await value if handler.is_async else asyncio.run(value)
                 except BaseException as failure:
                     inside = copy_context()  # The log record gets what the hooks have set, such as Sentry's scope or a trace.
-                    suspension = await self.workflow.finish(waiter, failure) if self.workflow else None
+                    suspension = await self.flow.finish(waiter, failure) if self.flow else None
                     if suspension and not self.stopped:
                         return suspension
                     raise
-                suspension = await self.workflow.finish(waiter, None) if self.workflow else None
+                suspension = await self.flow.finish(waiter, None) if self.flow else None
                 self.check_stop()
                 job.result = None if suspension else value
-                return suspension or handler.completion(value)
+                ending = suspension or handler.completion(value)
+                return self.flow.completed(ending) if isinstance(self.flow, Workflow) and not suspension else ending
         except BaseException as raised:
             error = decisive(raised)
-            if isinstance(error, Postpone) and not self.stopped:
+            death = self.flow.death if self.flow else None
+            if isinstance(error, Postpone) and not (self.stopped or death):
                 return {"op": "release", "delay": error.delay}
-            if postpones_for_memory(error) and not self.stopped:
-                self.log(f"[baton: postponed by {_MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
-                return {"op": "release", "delay": _MEMORY_FULL_DELAY, "memoryFull": True}
+            if postpones_for_memory(error) and not (self.stopped or death):
+                self.log(f"[baton: postponed by {MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
+                return {"op": "release", "delay": MEMORY_FULL_DELAY, "memoryFull": True}
             self.log(masked(text := "".join(traceback.format_exception(raised))))
             if self.stopped:
                 frames = [(each.f_code.co_filename, line, each.f_code.co_name, str(each.f_globals.get("__name__")))
@@ -259,12 +361,12 @@ class Execution(Context):
                 return {"op": "fail", "reason": text if isinstance(raised, Exception) else "", "cutOff": True, "frames": frames}
             if isinstance(raised, self.passed_on):
                 raise
-            ending = failure_of(error, self.workflow.reason_prefix(error) if self.workflow else "")
+            ending = death or failure_of(error, self.flow.reason_prefix(error) if self.flow else "")
             is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
             was_lost = self.lost
             self.announce(ending)
             if not self.is_failure_logged and not (was_lost and isinstance(error, ClaimLost)):  # A cancelled task has not failed.
-                (copy_context() if inside is None else inside).run(self.log_failure, handler, job.attempt, ending["reason"], raised)
+                (copy_context() if inside is None else inside).run(self.log_failure, job.attempt, ending["reason"], raised)
             if is_last and self._app.last_failure_hooks and not was_lost:
                 call = functools.partial(self.call_last_failure_hooks, job, raised)
                 if handler.is_async:  # A plain hook may block, or use Django's ORM. An async one may need the loop's own threads.
@@ -282,20 +384,16 @@ class Execution(Context):
 
     def tell_error(self, handler: Handler, error: TaskFailed, attempt: int | None, is_last: bool) -> None:
         """Tells of a failure without running the handler. `attempt` is None if the cluster has made the task dead."""
-        self.lost = True
+        self.lost, self.module = True, handler.module
         running_job.set(job := Job(self, handler))
-        self.log_failure(handler, attempt, error.reason, error)
+        self.log_failure(attempt, error.reason, error)
         if is_last:
             self.call_last_failure_hooks(job, error)
 
-    def log_failure(self, handler: Handler, attempt: int | None, reason: str, error: BaseException) -> None:
-        """Call it in a context of its own. An application may have set up only the loggers of its own modules."""
+    def log_failure(self, attempt: int | None, reason: str, error: BaseException) -> None:
+        """Call it in a context of its own."""
         running_context.set(None)  # The task's log already has the traceback.
-        own = logging.getLogger(handler.module)
-        source = own if not receivers_of(logger) and receivers_of(own) and own.isEnabledFor(logging.ERROR) else logger
-        source.error("task %s (id %s) %s: %s", self.claim.task_type or self.claim.task_name, self.claim.task_id,
-                     "is dead" if attempt is None else f"has failed in attempt {attempt}", reason,
-                     exc_info=(type(error), error, outside_frames(error)))
+        self.log_error(logging.ERROR, "is dead" if attempt is None else f"has failed in attempt {attempt}", reason, error)
 
     def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
         for hook in self._app.last_failure_hooks:

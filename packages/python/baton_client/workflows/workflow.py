@@ -1,326 +1,281 @@
-"""One attempt at a handler that has steps: replays what is saved, saves what is new, and decides how the attempt ends.
+"""One attempt at an `app.workflow`, as its handler sees it. Whatever the handler sees was saved first, and every replay sees the same."""
 
-A wait enters the checkpoint only with the operation that suspends the task, and the cluster hands out a suspended task only when its
-wait is over. So an open wait in a claim has ended, and no clock is needed to tell.
-"""
+from __future__ import annotations
 
 import asyncio
-import inspect
-import json
-import sys
-import threading
-import traceback
-from collections.abc import Callable, Coroutine, Iterator, Sequence
-from concurrent.futures import Future
-from contextlib import contextmanager, suppress
-from contextvars import ContextVar
+import itertools
+import logging
+from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, NoReturn
 
 from ..endings import GiveUp, Suspended, decisive
-from ..errors import BatonError, ChildFailed, ClaimLost, invalid
+from ..errors import BatonError, CancelRequested, StepFailed, WaitTimedOut, invalid
 from ..running.claim import Operation
 from ..running.context import Context
+from ..running.masking import masked
 from ..sending.call import Call, Parent
-from ..sending.handler_sends import handler_sends, postpones_for_memory, running_step
-from ..transport.waiting import ASYNC, Waiter
-from ..values import Duration, Object, check_name, logger, seconds_left
-from ..values.typed import Reader
-from .children import postponed, read_round, reread_failed, send_round
-from .step_errors import StepErrors
-from .steps import Steps, wall_ms
+from ..transport.waiting import Waiter
+from ..values import MIB, Duration, Object, check_name, digest_of, encode, seconds_left
+from .agenda import Agenda
+from .calls import Caller, GatherCall, OpenCall, StepCall, WaitCall
+from .children import child_failed, postponed
+from .driver import Driver
+from .flow import Flow, Pause, has_left_wait_for
+from .history import Entry
+from .inbox import Arrival, Inbox
+from .step_run import StepRun
+from .store import Store, read_pieces
+from .waits import Waits, no_effect
 
-EXCLUSIVE = "a task can use either steps, or job.save() and job.checkpoint, but not both"
-_NO_RACE = "a wait cannot be cancelled or raced, as by asyncio.wait_for(): use job.wait() with a timeout"
-_LOOK_INTERVAL = 0.005
-# Within a step's function, this is what was appended to the step's name: "", "#2" and so on.
-step_suffix: ContextVar[str | None] = ContextVar("baton_step", default=None)
-
-
-class _Wait(NamedTuple):
-    step: Object
-    release: Operation  # It says what the task waits for.
+_MISFIT_DELAY = 30  # Until a deployment or an upgrade.
+_LATER_MAX = 10
+_RESTART = Pause({"op": "release"})
 
 
-def _current_branch() -> object:
-    with suppress(RuntimeError):
-        return asyncio.current_task()
-    return threading.current_thread()
+class Winner(NamedTuple):
+    """The step that has won a `job.race()`, and its result."""
+    name: str
+    value: Any
 
 
-def _has_left_wait_for(error: BaseException) -> bool:
-    frames = traceback.walk_tb(error.__traceback__)
-    return isinstance(error, Suspended) and any(frame.f_code is asyncio.wait_for.__code__ for frame, _ in frames)
+def misfit(context: Context, why: str) -> Exception:
+    context.log_error(logging.WARNING, f"is postponed by {_MISFIT_DELAY} s, because {why}")
+    return postponed(context, why, _MISFIT_DELAY)
 
 
-class Workflow:
-    """Threads and coroutines may share it. The lock is never held while waiting."""
-
-    def __init__(self, context: Context) -> None:
-        self._context, self._steps, self._signals = context, Steps(context.claim), context.claim.signals
-        self._lock = threading.RLock()
-        self._errors = StepErrors(self._steps)
-        self._running: dict[str, str] = {}  # The suffix of each running step.
-        self._branches: dict[str, object] = {}  # The thread or asyncio task that uses each name.
-        self._outside_keys: set[str] = set()  # The keys that were made outside of steps since the last step of their name began.
-        self._resuming = False
-        self._waiting: str | None = None
-        self._last_save: tuple[int, Future[int]] | None = None
-        # The error that fails the attempt, or the wait that suspends it. The first verdict stands.
-        self._verdict: BaseException | _Wait | None = None
-        self._finished = False
-
-    async def resume(self, waiter: Waiter) -> None:
-        """Saves the outcome of the open wait. It comes before the handler, because any save lets the cluster forget the children."""
-        self._resuming = True
-        for step in self._steps.earlier.values():
-            if "children" in step:
-                await self._resume_gather(waiter, step)
-            elif "end" not in step and step["kind"] != "gather":
-                if step["kind"] == "wait":
-                    step["value"] = json.loads(json.dumps(self._signals.get(step["signal"])))  # A copy, which the handler may change.
-                await self._end(waiter, step)
-        self._resuming = False
-
-    async def _resume_gather(self, waiter: Waiter, step: Object) -> None:
+class Workflow(Flow):
+    @staticmethod
+    async def load(waiter: Waiter, context: Context) -> Workflow:
+        """Reads the saved steps, and forgets the failures that a redrive is to repeat."""
+        claim, inbox = context.claim, Inbox(context)
+        if not claim.uid:
+            raise misfit(context, "app.workflow needs feature level 8: upgrade the cluster, and raise its level")
+        if claim.checkpoint or claim.checkpoint_base64:
+            raise misfit(context, "its checkpoint was saved by an app.task, and this worker has an app.workflow of that name: "
+                                  "keep the app.task until its tasks have ended, and give the workflow another name")
         try:
-            if not await read_round(waiter, self._context.sender.backend, step):  # A dead child was redriven.
-                self._stop(_Wait(step, {"op": "release", "children": True}))
-            if len(step["value"]) == step["total"]:
-                step["end"] = wall_ms()
-            self._steps.put(step)
-        except GiveUp as error:  # The results do not fit. That must not stop a handler which no longer asks for them.
-            for field in ("children", "value", "failed"):
-                step.pop(field, None)
-            step.update(end=wall_ms(), error=str(error))
+            await inbox.read(waiter)
+            store = Store(context, inbox, await read_pieces(waiter, context, inbox))
         except BatonError as error:
-            if not error.retryable:
-                raise
-            raise postponed(self._context, step, f"cannot be read: {error}") from None
-        await self._save(waiter, step)
+            if error.code == "unsupported_version":
+                raise misfit(context, str(error)) from None
+            raise postponed(context, f"its saved steps cannot be read: {error}") if error.retryable else error from None
+        await store.save(waiter, [{"name": name, "is": "reset"} for name, fatal in store.history.fatal.items()
+                                  if inbox.answer["redrives"] > fatal["redrives"] and (inbox.answer["forced"] or not fatal["later"])])
+        return Workflow(context, inbox, store)
+
+    def __init__(self, context: Context, inbox: Inbox, store: Store) -> None:
+        super().__init__(context)
+        self._inbox, self._store, self._entries = inbox, store, store.history.entries
+        self._agenda = Agenda(store.history)
+        self._waits = Waits(context, inbox, store, self._agenda)
+        self._driver = Driver(self, inbox, store, self._agenda, self._waits)
+        self.arguments = store.arguments  # Those of the last restart.
+        self.has_saved = bool(self._entries)
+        self._raised: dict[str, BaseException] = {}  # The failures that the handler has seen.
+        self._states = itertools.count()
+        self._states_at = 0
+
+    def key(self, name: str) -> str:
+        return digest_of([self.context.claim.uid, str(self._store.run), name])
+
+    def step(self, waiter: Waiter, name: str, function: Callable[..., Any], options: Object | None = None) -> Coroutine[Any, Any, Any]:
+        return self._ask(waiter, [self._step_call(name, function, options or {})], lambda _, entry: _outcome(entry)["value"])
+
+    def race(self, waiter: Waiter, functions: Mapping[str, Callable[..., Any]], options: Object) -> Coroutine[Any, Any, Any]:
+        if not isinstance(functions, Mapping) or not functions:
+            raise invalid('job.race() needs the names and functions of its steps, such as {"a": ask_a, "b": ask_b}')
+        names = {self._step_call(name, function, options): name for name, function in functions.items()}
+        return self._ask(waiter, list(names), lambda call, entry: Winner(names[call], _outcome(entry)["value"]))
+
+    def _step_call(self, name: str, function: Callable[..., Any], options: Object) -> StepCall:
+        unique = self._name_step(name, function)
+        defaults = {option: self._inbox.answer[option] for option in ("attempts", "backoffMin", "backoffMax")}
+        return StepCall(unique, "step", function, unique.removeprefix(name), self.key(unique), defaults | options)
+
+    def sleep(self, waiter: Waiter, name: str, duration: Duration) -> Coroutine[Any, Any, None]:
+        return self._wait(waiter, name, "sleep", seconds_left(duration), lambda arrival: None)
+
+    def wait(self, waiter: Waiter, name: str, timeout: Duration | None) -> Coroutine[Any, Any, Any]:
+        return self._wait(waiter, name, "wait", timeout, lambda arrival: arrival.value, signals=[name])
+
+    def receive(self, waiter: Waiter, name: str, timeout: Duration | None) -> Coroutine[Any, Any, Any]:
+        return self._wait(waiter, name, "receive", timeout, lambda arrival: arrival.value, messages=[name])
+
+    def wait_any(self, waiter: Waiter, name: str, signals: Sequence[str], messages: Sequence[str],
+                 timeout: Duration | None) -> Coroutine[Any, Any, Any]:
+        if isinstance(signals, str) or isinstance(messages, str) or not (signals or messages or timeout is not None):
+            raise invalid(f"the wait {name!r} needs a list of signals, a list of messages or a timeout")
+        return self._wait(waiter, name, "any", timeout, lambda arrival: arrival, [*map(check_name, signals)], [*map(check_name, messages)])
+
+    def _wait(self, waiter: Waiter, name: str, kind: str, timeout: Duration | None, read: Callable[[Arrival], Any],
+              signals: Sequence[str] = (), messages: Sequence[str] = ()) -> Coroutine[Any, Any, Any]:
+        delay = None if timeout is None else seconds_left(timeout)
+        return self._ask(waiter, [WaitCall(self._name(name, kind), kind, delay, signals, messages)], lambda _, entry: read(_arrival(entry)))
+
+    def gather(self, waiter: Waiter, parent: Parent, name: str, calls: Sequence[Call[Any]]) -> Coroutine[Any, Any, list[Any]]:
+        return self._ask(waiter, [GatherCall(self._name(name, "gather"), "gather", parent, calls)], lambda _, entry: entry.gather["value"])
+
+    def set_state(self, value: object) -> None:
+        encoded = encode(value, "the state", MIB)
+        with self.lock:
+            self.check_active()
+            if self._states_at != self._agenda.seen_position:
+                self._states, self._states_at = itertools.count(), self._agenda.seen_position
+            self._store.set_state(encoded, [self._states_at, next(self._states)])
+
+    def restart(self, arguments: Object) -> NoReturn:
+        with self.lock:
+            self.check_active()
+            self.arguments = arguments
+            self.stop(_RESTART)
+
+    def decide(self, verdict: BaseException | Pause) -> None:
+        super().decide(verdict)
+        self._driver.wake()
+
+    def _ask(self, waiter: Waiter, calls: Sequence[OpenCall], read: Callable[[Any, Entry], Any]) -> Coroutine[Any, Any, Any]:
+        with self.lock:
+            self._agenda.add(caller := Caller(waiter, calls, self._agenda.deliveries))
+        return self._await(caller, read)
+
+    async def _await(self, caller: Caller, read: Callable[[Any, Entry], Any]) -> Any:
+        caller.arrive()
+        try:
+            self._driver.enter(caller)
+            while isinstance(call := await caller.listen(), StepRun):
+                await call.run()
+            if not isinstance(call, OpenCall):
+                self.check_active()
+                raise Suspended
+        except BaseException as error:
+            self._driver.leave(caller)
+            if caller.task and isinstance(error, Suspended):  # asyncio would log it for each task that nobody awaits any more.
+                caller.task.add_done_callback(lambda task: task.cancelled() or isinstance(task.exception(), Suspended))
+            raise
+        entry = self._entries[call.name]
+        if _outcome(entry)["is"] == "cancelled":
+            raise CancelRequested(f"the workflow was asked to cancel, at {call.name!r}", step=call.name)
+        if _outcome(entry)["is"] == "failed":
+            raise self._raised.setdefault(call.name, _failure_of(call.name, entry))
+        return read(call, entry)
+
+    def _saved_kind(self, unique: str) -> str | None:
+        return self._entries[unique].kind if unique in self._entries else None
+
+    def _running_suffixes(self) -> Iterator[str]:
+        return (run.call.suffix for run in self._driver.runs.values())
 
     async def finish(self, waiter: Waiter, failure: BaseException | None) -> Operation | None:
-        """Call it after the handler. It returns the operation that suspends the task, or raises, if that overrules the handler."""
-        with self._lock:
-            if failure is None and self._waiting and not self._verdict:
-                self._verdict = GiveUp(f"the handler has returned without awaiting {self._waiting!r}; {_NO_RACE}")
-            self._finished = True
-        await self._await_steps(waiter)
-        if isinstance(self._verdict, asyncio.CancelledError):
-            if failure is None or isinstance(decisive(failure), Suspended):
-                raise self._verdict if self._context.lost else GiveUp(_NO_RACE)
-            self._verdict = None  # A TaskGroup has cancelled a gather because of this failure.
-        if isinstance(self._verdict, BaseException):
-            raise self._verdict
-        if not self._context.lost and (failed := self._errors.behind(failure)):  # It also overrules a wait beside the failed step.
-            if self._errors.forget(failed, self._last_save[0] if self._last_save else 0):
-                await waiter.result(self._context.save(self._steps.saved_by({"op": "checkpoint"})))
+        causes = _causes_of(failure)
+        with self.lock:
+            if failure is None and (refusal := self._agenda.refusal_of_return()):
+                self.decide(GiveUp(refusal))
+            elif self._agenda.unfair_race and any(isinstance(each, (TimeoutError, asyncio.CancelledError)) for each in causes):
+                self.decide(GiveUp(self._agenda.unfair_race))
+            self.is_finished = True
+        if stopped := self._driver.stop():
+            await waiter.result(stopped)
+        if self.context.stopped:
             return None
-        if not self._verdict:
+        if isinstance(self.verdict, BaseException):
+            raise self.verdict
+        if self.verdict:
+            return await self._pause(waiter, self.verdict, failure)
+        if fatal := [name for name, raised in self._raised.items() if any(raised is each for each in causes)]:
+            await self._die(waiter, fatal)
             return None
-        step = self._verdict.step
-        if failure is not None and _has_left_wait_for(decisive(failure)):
-            raise GiveUp(f"the time limit around {step['name']!r} would have no effect; {_NO_RACE}")
-        with self._lock:
-            self._errors.keep()
-            self._steps.put(step)
-            return self._steps.saved_by(self._verdict.release)
+        if failure is None and not self._agenda.has_seen_cancel and self._must_start_again():
+            return await self._restart(waiter)
+        await self._store.save(waiter, [])
+        if self._agenda.has_seen_cancel and (failure is None or isinstance(decisive(failure), CancelRequested)):
+            self._warn_of_unread_messages()
+            return {"op": "fail", "cancelled": True, "reason": "it was asked to cancel"}
+        return None
 
-    def reason_prefix(self, failure: BaseException) -> str:
-        with self._lock:
-            names = self._errors.behind(failure)
-        return f"step {min(names)!r}: " if names and not isinstance(failure, ChildFailed) else ""
+    def completed(self, completion: Operation) -> Operation:
+        """The cluster turns it down if a message that would have started the workflow has come since."""
+        self._warn_of_unread_messages()
+        completion["news"] = self._inbox.news
+        return completion
 
-    def check_active(self) -> None:
-        self._context.check_stop()
-        if self._context.lost:
-            self._stop(ClaimLost("this attempt no longer holds its task"))
-        if self._verdict or self._finished:
-            raise Suspended
+    async def _pause(self, waiter: Waiter, pause: Pause, failure: BaseException | None) -> Operation:
+        if pause is _RESTART:
+            return await self._restart(waiter)
+        release = pause.release.copy()
+        if not pause.name:
+            await self._store.save(waiter, [])
+            return release
+        if has_left_wait_for(failure):
+            raise no_effect(pause.name)
+        if self._driver.lacks_memory:
+            release["memoryFull"] = True
+        return await self._waits.complete_suspension(waiter, release)
 
-    def note_outside_key(self, name: str, has_context: bool) -> None:
-        with self._lock:
-            self._outside_keys.add(name)
-            if not has_context and any(self._running.values()):
-                self._refuse_key(name)
+    def _must_start_again(self) -> bool:
+        """A message that starts the workflow must not be lost to its end. One that a whole run has ignored would restart it for ever."""
+        numbers = [message["number"] for message in self._inbox.unread() if message.get("starts")]
+        has_received = any(entry.outcome and _arrival(entry).kind == "message" for entry in self._entries.values() if numbers)
+        return has_received or max(numbers, default=0) > self._store.first_news
 
-    def _refuse_key(self, name: str) -> NoReturn:
-        self._stop(GiveUp(f"job.key({name!r}) cannot tell the rounds of a repeated step apart: call it directly in the step's function"))
-
-    def step(self, waiter: Waiter, name: str, function: Callable[[], Any], read: Reader | None) -> Coroutine[Any, Any, Any]:
-        """The step gets its number now, so that it does not matter when its coroutine starts."""
-        if not callable(function):
-            raise invalid(f"the step {name!r} needs a function, such as `lambda: pay(order)`")
-        with self._lock:
-            self._check_in_time(name)
-            step = self._begin(name, "step")
-            if self._branches.setdefault(name, _current_branch()) is not _current_branch():
-                self._stop(GiveUp(f"parallel branches repeat the step {name!r}, so a replay could swap their results: "
-                                  "put an id into the name"))
-            if step["name"] != name and name in self._outside_keys:
-                self._refuse_key(name)
-            self._outside_keys.discard(name)
-        return self._read_step(waiter, step, step["name"].removeprefix(name), function, read)
-
-    async def _read_step(self, waiter: Waiter, step: Object, suffix: str, function: Callable[[], Any], read: Reader | None) -> Any:
-        """A wrong annotation fails the attempt after the save, so that correcting it does not repeat the step."""
-        value = await self._run_step(waiter, step, suffix, function)
-        with self._fatal_errors():
-            return read(value) if read else value
-
-    def _check_in_time(self, name: str) -> None:
-        if isinstance(self._verdict, _Wait) and not isinstance(sys.exception(), Suspended):  # A `finally` block is not late.
-            logger.warning("task %s: the step %r was reached after the task began to wait for %r, and cannot run until that is over",
-                           self._context.claim.task_id, name, self._verdict.step["name"])
-        self.check_active()
-
-    async def _run_step(self, waiter: Waiter, step: Object, suffix: str, function: Callable[[], Any]) -> Any:
-        name = step["name"]
-        with self._lock:
-            if "raised" in step:
-                raise self._errors.replay(step)
-            if "end" in step:
-                return step["value"]
-            self._check_in_time(name)
-            self._running[name] = suffix
-        outer_suffix, outer_name = step_suffix.set(suffix), running_step.set(name)
+    async def _restart(self, waiter: Waiter) -> Operation:
         try:
-            value = function()
-            if inspect.isawaitable(value):
-                if waiter is not ASYNC:
-                    self._stop(GiveUp(f"the step {name!r} has an async function, so it needs `await job.step_async()`"))
-                value = await value
-            self._context.check_stop()  # A function that has caught the stop may have done only half of its work.
-            saved = await self._end(waiter, dict(step, value=value))
-            if sends := handler_sends.get():
-                sends.forget(name)
-            return saved["value"]
-        except Exception as error:
-            if postpones_for_memory(error):  # A passing shortage must not become the step's saved outcome, even if the handler catches it.
-                self._stop(error)
-            with self._lock:
-                self._errors.add(step, error)
-            raise
-        finally:
-            with self._lock:
-                del self._running[name]
-            step_suffix.reset(outer_suffix)
-            running_step.reset(outer_name)
+            task = await self.context.sender.backend.outcome(waiter, self.context.claim.task_id)
+        except BatonError as error:
+            raise postponed(self.context, f"its children cannot be read: {error}") if error.retryable else error from None
+        if task.get("childrenOpen"):
+            return await self._store.add_to(waiter, [], {"op": "release", "children": True, "news": self._inbox.news, "wait": "restart"})
+        return self._store.restart(self.arguments)
 
-    async def sleep(self, waiter: Waiter, name: str, duration: Duration) -> None:
-        delay = seconds_left(duration)
-        if "end" not in (step := self._begin(name, "sleep")):
-            with self._only_wait(step):
-                await self._suspend(waiter, step, {"op": "release"}, delay)
+    async def _die(self, waiter: Waiter, fatal: list[str]) -> None:
+        """A redrive also repeats the failures beside these, or else each of them would need a redrive of its own."""
+        agenda, redrives = self._agenda, self._inbox.answer["redrives"]
+        later = {name: list(agenda.begun_after(name, agenda.delivered_at[name]))[::-1][:_LATER_MAX] for name in fatal}
+        first_seen = min(agenda.delivered_at[name] for name in fatal)
+        for name, entry in self._entries.items():
+            if name not in later and entry.outcome and entry.outcome["is"] == "failed":
+                if not any(agenda.begun_after(name, min(agenda.delivered_at.get(name, first_seen), first_seen))):
+                    later[name] = []
+        reason = str(self._raised[fatal[-1]])
+        if redrives and later[fatal[-1]]:
+            reason += (f". A redrive does not repeat it, because {', '.join(map(repr, later[fatal[-1]]))} began after that failure. "
+                       "To repeat it anyway, use `baton task redrive --force`")
+        await self._store.save(waiter, [{"name": name, "is": "fatal", "redrives": redrives, "later": later[name]} for name in later])
+        self.death = {"op": "fail", "reason": masked(reason)[:4096], "dead": True}
 
-    async def wait(self, waiter: Waiter, name: str, timeout: Duration | None) -> Any:
-        delay = None if timeout is None else seconds_left(timeout)
-        if "end" not in (step := self._begin(name, "wait")):
-            with self._only_wait(step):
-                step["signal"] = name
-                if name not in self._signals:
-                    await self._suspend(waiter, step, {"op": "release", "signal": name}, delay)
-                step = await self._end(waiter, dict(step, value=self._signals[name]))
-        return step["value"]
+    def _warn_of_unread_messages(self) -> None:
+        if unread := [message["name"] for message in self._inbox.unread()]:
+            warning = f"ends with {len(unread)} unread messages: {', '.join(map(repr, dict.fromkeys(unread)))}"
+            self.context.log(f"[baton: the workflow {warning}]")
+            self.context.log_error(logging.WARNING, warning)
 
-    async def gather(self, waiter: Waiter, parent: Parent, name: str, calls: Sequence[Call[Any]]) -> list[Any]:
-        if "end" not in (step := self._begin(name, "gather")):
-            with self._only_wait(step), self._fatal_errors():
-                step.setdefault("value", [])
-                if step.setdefault("total", len(calls)) > 0:
-                    await send_round(waiter, self._context, parent, step, calls)
-                    await self._suspend(waiter, step, {"op": "release", "children": True})
-                await self._end(waiter, step)
-        if step.pop("reread", False):
-            await self._reread(waiter, step)
-        if "error" in step:
-            self._stop(GiveUp(step["error"]))
-        if failed := step.get("failed"):
-            first = failed[0]
-            error = ChildFailed(f"{len(failed)} of {step['total']} children of {step['name']!r} failed, first task {first['id']}: "
-                                f"{first['reason']}", reason=first["reason"], failures=failed, results=step["value"])
-            self._errors.add_gather(step["name"], error)
-            raise error
-        return list(step["value"])
 
-    async def _reread(self, waiter: Waiter, gather: Object) -> None:
-        failed_before = len(gather["failed"])
-        with self._fatal_errors():
-            await reread_failed(waiter, self._context, gather)
-            with self._lock:
-                self._steps.put(gather)
-        if len(gather.get("failed", [])) < failed_before:  # A save resets the count of failures, so it needs progress.
-            await self._end(waiter, gather)
+def _outcome(entry: Entry) -> Object:
+    return entry.outcome or {}
 
-    def _begin(self, name: str, kind: str) -> Object:
-        self.check_active()
-        with self._lock, self._fatal_errors():
-            if self._context.has_own_checkpoint:
-                raise GiveUp(EXCLUSIVE)
-            if step_suffix.get() is not None:
-                raise GiveUp(f"the {kind} {name!r} is inside a step, which a replay skips: move it out of the step's function")
-            self._errors.keep()
-            return self._steps.begin(check_name(name), kind)
 
-    async def _end(self, waiter: Waiter, step: Object) -> Object:
-        step["end"] = wall_ms()
-        return await self._save(waiter, step)
+def _arrival(entry: Entry) -> Arrival:
+    source = _outcome(entry).get("from", {})
+    return Arrival(source.get("kind", "timeout"), source.get("name"), _outcome(entry).get("value"))
 
-    async def _save(self, waiter: Waiter, step: Object) -> Object:
-        """One save is under way at a time. The steps that end meanwhile share the next one."""
-        with self._lock, self._fatal_errors():
-            stored = self._steps.put(step)
-            needed, saved = self._steps.version, 0
-        while saved < needed:
-            with self._lock:
-                if not self._last_save or (self._last_save[0] < needed and self._last_save[1].done()):
-                    # A step resets the count of failures. One whose name differs in each attempt must not do so for ever.
-                    operation = self._steps.saved_by({"op": "checkpoint", "step": self._resuming or self._steps.has_advanced()})
-                    self._last_save = self._steps.version, self._context.save(operation)
-                saved, answer = self._last_save
-            try:
-                await waiter.result(answer)
-            except BatonError as error:
-                self._stop(GiveUp(f"the step {step['name']!r} cannot be saved: {error}") if error.code == "too_large" else error)
-        return stored
 
-    async def _suspend(self, waiter: Waiter, step: Object, release: Operation, delay: float | None = None) -> NoReturn:
-        if waiter is ASYNC:  # Coroutines that were started with this one get to run their steps, which a TaskGroup would cancel.
-            await waiter.sleep(0)
-            await self._await_steps(waiter)
-        if delay is not None:
-            release["delay"] = max(delay, 0.001)
-            step["until"] = wall_ms() + round(delay * 1000)
-        with self._lock:
-            self.check_active()
-            self._stop(_Wait(step, release))
+def _failure_of(name: str, entry: Entry) -> BatonError:
+    if entry.kind == "gather":
+        return child_failed(entry.gather)
+    if entry.kind != "step":
+        return WaitTimedOut(f"the wait {name!r} has timed out: {_outcome(entry)['error']}", step=name)
+    raised = _outcome(entry)["raised"]
+    error = StepFailed(f"the step {name!r} has failed in attempt {entry.failures}: {raised['name']}: {raised['message']}", step=name,
+                       attempts=entry.failures, error_name=raised["name"], fields=raised["fields"])
+    error.message, error.code = raised["message"], raised["fields"].get("code", error.code)
+    return error
 
-    async def _await_steps(self, waiter: Waiter) -> None:
-        while self._running and not self._context.lost:
-            await waiter.sleep(_LOOK_INTERVAL)
 
-    def _stop(self, verdict: BaseException | _Wait) -> NoReturn:
-        with self._lock:
-            self._verdict = self._verdict or verdict
-        raise Suspended from None
-
-    @contextmanager
-    def _only_wait(self, step: Object) -> Iterator[None]:
-        with self._lock:
-            self.check_active()
-            if self._waiting:
-                self._stop(GiveUp(f"a task cannot wait for {self._waiting!r} and {step['name']!r} at once: put one after the other"))
-            self._waiting = step["name"]
-        try:
-            yield
-        finally:
-            self._waiting = None
-
-    @contextmanager
-    def _fatal_errors(self) -> Iterator[None]:
-        """An error in this block fails the attempt, whatever the handler catches."""
-        try:
-            yield
-        except Suspended:
-            raise
-        except BaseException as error:
-            self._stop(error)
+def _causes_of(failure: BaseException | None) -> list[BaseException]:
+    """Returns the error and all that it wraps. A cancel during the handling of a failure does not wrap that failure."""
+    errors = [] if failure is None else [failure]
+    for error in errors:
+        inner = [error.__cause__, error.__context__, *(error.exceptions if isinstance(error, BaseExceptionGroup) else [])]
+        if not isinstance(error, CancelRequested):
+            errors += {id(each): each for each in inner if each is not None and not any(each is known for known in errors)}.values()
+    return errors

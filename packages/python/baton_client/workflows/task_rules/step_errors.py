@@ -1,17 +1,13 @@
 """The errors of steps: what is saved of them, how a replay raises them again, and which of them a failed attempt forgets."""
 
-import math
 import sys
 from contextlib import suppress
 from typing import Any
 
-from ..endings import GiveUp, Postpone, Retry, summary_of
-from ..errors import BatonError
-from ..running.masking import masked
-from ..values import Object
-from .steps import Steps, wall_ms
-
-_TEXT_MAX = 500
+from ...endings import GiveUp, Postpone, Retry
+from ...values import Object
+from ..flow import describe, short_text
+from .steps import Steps
 
 
 class StepErrors:
@@ -20,13 +16,21 @@ class StepErrors:
     def __init__(self, steps: Steps) -> None:
         self._steps = steps
         self._raised: dict[str, Exception] = {}
+        self._new: list[str] = []  # The steps that have failed in this attempt.
         self._gathers: set[str] = set()
         self._recent: list[Object] = []
         self._versions: dict[str, int] = {}  # The first version of the steps that has each error. It is 0 for a replayed one.
 
     def add(self, step: Object, error: Exception) -> None:
         self._raised[step["name"]] = error
-        self._recent.append(dict(step, end=wall_ms(), error=masked(summary_of(error))[:_TEXT_MAX], raised=_describe(error)))
+        self._new.append(step["name"])
+        classes = [f"{kind.__module__}:{kind.__qualname__}" for kind in type(error).__mro__ if kind not in Exception.__mro__]
+        self._recent.append(dict(step, error=short_text(error), raised=dict(describe(error), classes=classes)))
+
+    def untold(self, failure: BaseException | None) -> list[tuple[str, Exception]]:
+        """Returns the errors of this attempt that the handler's failure does not tell of."""
+        told = self.behind(failure)
+        return [(name, self._raised[name]) for name in self._new if name not in told]
 
     def add_gather(self, name: str, error: Exception) -> None:
         self._raised[name] = error
@@ -70,19 +74,6 @@ class StepErrors:
         for name in names & self._gathers:
             self._steps.amend(name, reread=True)
         return bool(saved or names & self._gathers)
-
-
-def _describe(error: Exception) -> Object:
-    """Other texts than the message, the code and the server's cause are left out, since they may hold a request with its secrets."""
-    fields = dict(vars(error), errno=error.errno) if isinstance(error, OSError) else vars(error)
-    kept: Object = {name: value for name, value in fields.items()
-                    if value is None or isinstance(value, int) or (isinstance(value, float) and math.isfinite(value))}
-    if isinstance(fields.get("code"), str):
-        kept["code"] = fields["code"][:_TEXT_MAX]
-    if isinstance(error, BatonError) and isinstance(error.cause, str):
-        kept["cause"] = error.cause[:_TEXT_MAX]
-    classes = [f"{kind.__module__}:{kind.__qualname__}" for kind in type(error).__mro__ if kind not in Exception.__mro__]
-    return {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "classes": classes, "fields": kept}
 
 
 def _loaded_class(path: str) -> type[Exception] | None:

@@ -1,29 +1,22 @@
-"""The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces."""
+"""The steps of an `app.task` as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces."""
 
 import json
 import re
-import time
+from collections.abc import Mapping
 
-from ..endings import GiveUp
-from ..errors import BatonError
-from ..running.claim import Claim, Operation
-from ..values import MIB, Object, encode
+from ...errors import BatonError
+from ...running.claim import Claim, Operation
+from ...values import MIB, Object, encode, wall_ms
+from ..children import outgrown
+from ..flow import encode_for_step
 
 _FRAME = b'{"batonSteps":1,"steps":[%b]}'
-
-
-def wall_ms() -> int:
-    return round(time.time() * 1000)
-
-
-def outgrown(name: str, size: int) -> GiveUp:
-    return GiveUp(f"the step {name!r} does not fit into the checkpoint: the steps need at least {size} bytes, and the limit is {MIB}")
 
 
 class Steps:
     """`earlier` has the steps of earlier attempts by name. Threads must take turns at using this class."""
 
-    def __init__(self, claim: Claim) -> None:
+    def __init__(self, claim: Claim, uses: Mapping[str, int]) -> None:
         saved = json.loads(claim.checkpoint if claim.has_steps() else _FRAME % b"")
         if saved["batonSteps"] != 1:
             raise BatonError("the task's steps were saved by a newer version of this package", code="unsupported_version")
@@ -33,33 +26,28 @@ class Steps:
         self._to_retry = self._encoded.keys() - self.earlier.keys()
         self._has_recovered = False
         self._size = len(_FRAME % b"") + sum(len(piece) + 1 for piece in self._encoded.values()) - 1
-        self._uses: dict[str, int] = {}
+        self._uses = uses
+        self._last_end = max((step.get("end", 0) for step in saved["steps"]), default=0)
 
-    def begin(self, name: str, kind: str) -> Object:
-        """Numbers a repeated name, and returns the saved step of that name or a new one."""
-        unique = name
-        while unique in self._uses:
-            self._uses[name] += 1
-            unique = f"{name}#{self._uses[name]}"
-        self._uses[unique] = 1
+    def begin(self, unique: str, kind: str) -> Object:
+        """Returns the saved step of that name, or a new one."""
         if unique not in self.earlier:
             self._encoded[unique] = self._encoded.pop(unique, b"")  # This keeps the steps in the order of their start.
-        step = self.earlier.get(unique) or {"name": unique, "kind": kind, "at": wall_ms()}
-        if step["kind"] != kind:
-            raise GiveUp(f"{unique!r} was saved as a {step['kind']}, and is now a {kind}: give it another name")
-        return step
+        return self.earlier.get(unique) or {"name": unique, "kind": kind, "at": wall_ms()}
+
+    def next_end(self) -> int:
+        """No two steps get the same time, since a replay delivers their outcomes in this order."""
+        self._last_end = max(wall_ms(), self._last_end + 1)
+        return int(self._last_end)
 
     def put(self, step: Object) -> Object:
         """Returns the step as a later attempt will read it. Raises GiveUp, and changes nothing, if it cannot be stored."""
         name = step["name"]
-        try:
-            piece = encode(step, f"the result of the step {name!r}")
-        except BatonError as error:
-            raise GiveUp(str(error)) from None
+        piece = encode_for_step(name, step)
         replaced = self._encoded[name]
         size = self._size + len(piece) + (-len(replaced) if replaced else len(b","))
         if size > MIB:
-            raise outgrown(name, size)
+            raise outgrown(name, size, MIB)
         self._encoded[name], self._size = piece, size
         self._has_recovered |= name in self._to_retry and "error" not in step
         self.version += 1

@@ -1,0 +1,134 @@
+"""Who waits for what in a workflow, and which outcome the handler sees next. It reads neither a clock nor the cluster.
+
+A caller is open while it waits and none of its calls has an outcome. It is then ready until that outcome is delivered. One that has
+stopped waiting is neither, and so blocks nothing.
+"""
+
+from collections.abc import Iterator
+from heapq import heappop, heappush
+from typing import TypeVar
+
+from .calls import Caller, GatherCall, OpenCall, StepCall, WaitCall
+from .history import History
+
+C = TypeVar("C", bound=OpenCall)
+
+
+class Agenda:
+    def __init__(self, history: History) -> None:
+        self._history = history
+        self.deliveries = 0
+        self.seen_position = 0  # The highest position among the delivered outcomes.
+        self.called_at: dict[str, int] = {}  # For each name, the number of deliveries before it was called.
+        self.delivered_at: dict[str, int] = {}  # The same for its delivery.
+        self.has_seen_failure = self.has_seen_cancel = False
+        self.unfair_race = ""  # Why the handler must not go on. It may still fail, since a TaskGroup then cancels its tasks.
+        self._unanswered: dict[Caller, None] = {}  # Some may never be awaited.
+        self._open: dict[str, tuple[Caller, OpenCall]] = {}
+        self._ready: list[tuple[int, Caller, OpenCall]] = []  # A heap. Some of its callers have left.
+        self._last_fair_win = 0  # The last delivery that a gather may lose to.
+
+    def add(self, caller: Caller) -> None:
+        self._unanswered[caller] = None
+        self.called_at.update((call.name, self.deliveries) for call in caller.calls)
+
+    def enter(self, caller: Caller) -> None:
+        self._open.update((call.name, (caller, call)) for call in caller.calls)
+        self._look_for_outcome(caller)
+
+    def note_saved(self, name: str) -> None:
+        if name in self._open:
+            self._look_for_outcome(self._open[name][0])
+
+    def _look_for_outcome(self, caller: Caller) -> None:
+        entries = self._history.entries
+        if ended := [(entries[call.name].position, caller, call) for call in caller.calls
+                     if call.name in entries and entries[call.name].outcome]:
+            heappush(self._ready, min(ended))
+            self._close(caller)
+
+    def _close(self, caller: Caller) -> None:
+        for call in caller.calls:
+            self._open.pop(call.name, None)
+
+    def leave(self, caller: Caller) -> None:
+        """The caller has stopped waiting without an outcome."""
+        if caller in self._unanswered:
+            del self._unanswered[caller]
+            self._close(caller)
+            if caller.has_waited and caller.made_at == self.deliveries:
+                self.unfair_race = (f"{caller.calls[0].name!r} was cancelled by something other than a step or wait, such as "
+                                    "asyncio.wait_for(), so a replay would differ: use its timeout=, or race it against job.sleep_async()")
+            self.unfair_race = self.unfair_race or self._lost_gather(caller)
+
+    def _lost_gather(self, caller: Caller) -> str:
+        if isinstance(call := caller.calls[0], GatherCall) and self._last_fair_win <= caller.made_at < self.deliveries:
+            return (f"the gather {call.name!r} has lost a race against a step or another gather, although its children start only when "
+                    "no step runs: await the gather, or use job.race() with steps")
+        return ""
+
+    def refusal_of_return(self) -> str:
+        for caller in self._unanswered:
+            if not isinstance(call := caller.calls[0], StepCall) and caller.made_at == self.deliveries:
+                return f"the handler has returned without awaiting {call.name!r}: await it, or for the first of several use job.wait_any()"
+        return self.unfair_race or next(filter(None, map(self._lost_gather, self._unanswered)), "")
+
+    def refusal_of_open_calls(self) -> str:
+        """Call it when the handler is quiet, and has seen all that it can."""
+        receivers: dict[str, tuple[Caller, WaitCall]] = {}
+        for caller, wait in self.open(WaitCall):
+            for message in wait.messages:
+                first, earlier = receivers.setdefault(message, (caller, wait))
+                if first.made_at != caller.made_at:
+                    return (f"{wait.name!r} waits for the message {message!r} while {earlier.name!r} still does, and would lose it to "
+                            "that: cancel or await the earlier call, or use job.wait_any()")
+        for caller, _ in self._open.values():
+            caller.has_waited = True
+        return self.unfair_race if self._open else ""
+
+    def open(self, kind: type[C]) -> Iterator[tuple[Caller, C]]:
+        return ((caller, call) for caller, call in self._open.values() if isinstance(call, kind))
+
+    def is_open(self, name: str) -> bool:
+        return name in self._open
+
+    def waiting(self) -> list[Caller]:
+        ready = [caller for _, caller, _ in self._ready if caller in self._unanswered]
+        return [*dict.fromkeys(caller for caller, _ in self._open.values()), *ready]
+
+    def has_outcome(self) -> bool:
+        """Tells whether an awaited outcome is yet to be delivered. No wait ends before that, since the handler may abandon the wait."""
+        while self._ready and self._ready[0][1] not in self._unanswered:
+            heappop(self._ready)
+        return bool(self._ready)
+
+    def take_next(self, is_busy: bool) -> tuple[Caller, OpenCall] | None:
+        """A failure or cancel is held back, with all later outcomes, while a step's function runs or an awaited step has no outcome."""
+        if not self.has_outcome():
+            return None
+        position, caller, call = self._ready[0]
+        outcome = (self._history.entries[call.name].outcome or {})["is"]
+        if outcome != "done" and (is_busy or any(self.open(StepCall))):
+            return None
+        del self._unanswered[caller]
+        self.delivered_at[call.name] = self.deliveries
+        self.deliveries += 1
+        self.seen_position = max(self.seen_position, position)
+        self.has_seen_failure |= outcome == "failed"
+        self.has_seen_cancel |= outcome == "cancelled"
+        if outcome != "done" or isinstance(call, WaitCall):
+            self._last_fair_win = self.deliveries
+        return caller, call
+
+    def to_cancel(self, unrun: frozenset[str] = frozenset()) -> list[OpenCall]:
+        """The calls that a requested cancel ends. The steps of `unrun` have just begun their first attempt, but have not been run."""
+        if self.has_seen_cancel or self.has_outcome():
+            return []
+        return [call for _, call in self._open.values() if not isinstance(call, StepCall)
+                or (not self.has_seen_failure and (call.name in unrun or call.name not in self._history.entries))]
+
+    def begun_after(self, failure: str, seen_at: int) -> Iterator[str]:
+        """Yields the names, from the last to the first, that have begun after the handler saw a failure as its delivery `seen_at`."""
+        position = self._history.entries[failure].position
+        return (name for name, entry in reversed(self._history.entries.items())
+                if (self.called_at[name] > seen_at if name in self.called_at else entry.began > position))

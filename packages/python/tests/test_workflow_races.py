@@ -1,0 +1,198 @@
+"""A race keeps its winner in every replay, or is refused by name."""
+
+import asyncio
+import threading
+
+import pytest
+
+from baton_client import StepFailed, current_job
+from support import PATIENCE, wait_for
+
+
+async def first_of(cancels, **calls):
+    tasks = {asyncio.ensure_future(call): name for name, call in calls.items()}
+    done, pending = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    for task in pending if cancels else ():
+        task.cancel()
+    task, = done
+    task.result()
+    return tasks[task]
+
+
+async def until(condition):
+    async with asyncio.timeout(PATIENCE):
+        while not condition():
+            await asyncio.sleep(0.001)
+
+
+@pytest.mark.parametrize("cancels", [False, True])
+@pytest.mark.parametrize("kind", ["task", "workflow"])
+def test_a_race_of_two_steps_keeps_its_winner(rig, kind, cancels):
+    async def handler():
+        job = current_job()
+        rig.seen.append(await first_of(cancels, slow=job.step_async("slow", lambda: until(lambda: rig.seen)), fast=job.step_async("fast", int)))
+        await job.sleep_async("nap", 1)
+        await job.sleep_async("nap", 1)
+
+    run = getattr(rig.app, kind)(handler).send()
+    rig.recorder.drain()
+    run.wait()
+    assert len(rig.seen) >= 3 and set(rig.seen) == {"fast"}
+
+
+@pytest.mark.parametrize("kind", ["task", "workflow"])
+def test_steps_that_end_together_are_seen_one_after_the_other(rig, kind):
+    async def handler():
+        job = current_job()
+        rig.seen.append(await first_of(False, a=job.step_async("a", int), b=job.step_async("b", int)))
+        await job.sleep_async("nap", 1)
+
+    getattr(rig.app, kind)(handler).send()
+    rig.recorder.drain()
+    assert len(rig.seen) >= 2 and set(rig.seen) == {"a"}
+
+
+def test_the_losers_of_job_race_finish_their_attempt_and_their_failure_is_only_logged(rig):
+    def slow():
+        assert has_won.wait(PATIENCE)
+        raise OSError("late")
+
+    def handler(job):
+        rig.seen.append(job.race({"slow": slow, "fast": lambda: 7}))
+        has_won.set()
+        job.sleep("nap", "1h")
+
+    has_won = threading.Event()
+    run = rig.run(handler)
+    run.wait()
+    assert set(rig.seen) == {("fast", 7)} and "OSError: late" in run.info()["logs"]
+    assert [record["is"] for record in rig.records(run) if record["name"] == "slow"] == ["begun", "retry"]
+
+
+def test_a_failure_can_win_a_race(rig):
+    async def handler(job):
+        try:
+            await job.race_async({"slow": lambda: until(lambda: rig.records(job, "failed")), "bad": lambda: 1 / 0}, attempts=1)
+        except StepFailed as error:
+            return error.step
+
+    assert rig.result(handler) == "bad"
+
+
+def test_a_sleep_wins_against_a_step_that_is_still_running(rig):
+    async def handler(job):
+        rig.seen.append(await first_of(True, step=job.step_async("slow", lambda: until(lambda: rig.seen)), nap=job.sleep_async("nap", 0.02)))
+        await job.sleep_async("later", 1)
+
+    run = rig.run(handler)
+    assert set(rig.seen) == {"nap"} and [record["name"] for record in rig.records(run, "done")] == ["nap", "slow", "later"]
+
+
+@pytest.mark.parametrize("cancels", [False, True])
+def test_a_step_wins_against_a_long_sleep(rig, cancels):
+    async def handler(job):
+        return await first_of(cancels, nap=job.sleep_async("nap", "1d"), step=job.step_async("quick", int))
+
+    run = rig.run(handler)
+    assert (run.result(), [record["name"] for record in rig.records(run, "done")]) == ("step", ["quick"])
+
+
+def test_a_message_that_comes_during_a_step_wins(rig):
+    async def handler(job):
+        send = job.step_async("send", lambda: rig.app.run(job.id).message_async("stop", 1))
+        return await first_of(True, step=send, message=job.receive_async("stop"))
+
+    assert rig.result(handler) == "message"
+
+
+def test_a_running_step_does_not_hide_a_signal(rig):
+    async def work():
+        await rig.app.run(current_job().id).signal_async("stop")
+        await until(lambda: rig.seen)
+
+    async def handler(job):
+        rig.seen.append(await first_of(True, step=job.step_async("work", work), signal=job.wait_async("stop")))
+
+    rig.run(handler).wait()
+    assert set(rig.seen) == {"signal"}
+
+
+def test_a_receive_that_has_lost_takes_nothing(rig):
+    async def handler(job):
+        winner = await first_of(True, a=job.receive_async("a"), b=job.receive_async("b"))
+        return [winner, await job.receive_async("a")]
+
+    run = rig.send(handler)
+    run.message("b", 1)
+    run.message("a", 2)
+    rig.recorder.drain()
+    assert run.result() == ["b", 2]
+
+
+def test_a_gather_may_lose_against_a_sleep(rig):
+    async def handler(job):
+        return await first_of(True, children=job.gather_async("all", [elsewhere.call()]), nap=job.sleep_async("nap", 1))
+
+    elsewhere = rig.app.declare(name="elsewhere")(lambda: None)
+    assert rig.result(handler) == "nap"
+
+
+@pytest.mark.filterwarnings("ignore:coroutine .* was never awaited")
+def test_a_race_that_a_replay_could_not_repeat_is_refused(rig, echo):
+    async def timed_step(job):
+        try:
+            await asyncio.wait_for(job.step_async("slow", lambda: until(lambda: rig.seen)), 0.1)
+        except TimeoutError:
+            rig.seen.append("timeout")
+
+    async def timed_wait(job):
+        await asyncio.wait_for(job.wait_async("go"), PATIENCE)
+
+    async def timed_block(job):
+        async with asyncio.timeout(PATIENCE):
+            await job.wait_async("go")
+
+    async def lost_gather(job):
+        await first_of(True, children=job.gather_async("all", [echo.call(1)]), step=job.step_async("quick", int))
+
+    async def second_receive(job):
+        await first_of(False, message=job.receive_async("m"), step=job.step_async("quick", int))
+        await job.receive_async("m")
+
+    async def forgotten(job):
+        job.sleep_async("nap", 1)
+
+    async def blocking(job):
+        await first_of(False, nap=job.sleep_async("nap", 1), step=job.step_async("quick", int))
+        job.step("blocks", int)
+
+    rig.dies(timed_step, "'slow' was cancelled by something other")
+    rig.dies(timed_wait, "time limit around 'go'")
+    rig.dies(timed_block, "time limit around 'go'")
+    rig.dies(lost_gather, "the gather 'all' has lost a race")
+    rig.dies(second_receive, "'m#2' waits for the message 'm' while 'm' still does")
+    rig.dies(forgotten, "without awaiting 'nap'")
+    rig.dies(blocking, "'blocks' would block the event loop")
+
+
+def test_a_task_group_that_fails_is_no_race(rig):
+    async def handler(job):
+        async with asyncio.TaskGroup() as group:
+            group.create_task(job.wait_async("go"))
+            group.create_task(job.step_async("pay", lambda: 1 / 0, attempts=1))
+
+    rig.dies(handler, "'pay' has failed")
+
+
+def test_a_step_that_nobody_awaits_has_its_failure_logged(rig, caplog):
+    async def handler():
+        task = asyncio.create_task(current_job().step_async("mail", lambda: 1 / 0))
+        await current_job().step_async("other", int)
+        task.add_done_callback(lambda task: task.cancelled() or task.exception())
+
+    for kind in ("task", "workflow"):
+        caplog.clear()
+        run = getattr(rig.app, kind)(name=kind)(handler).send()
+        rig.recorder.drain()
+        run.wait()
+        assert wait_for(lambda: "'mail'" in caplog.text) and "ZeroDivisionError: division by zero" in run.info()["logs"]
