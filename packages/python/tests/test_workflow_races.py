@@ -6,7 +6,7 @@ import threading
 import pytest
 
 from baton_client import StepFailed, current_job
-from support import PATIENCE, wait_for
+from support import PATIENCE
 
 
 async def first_of(cancels, **calls):
@@ -30,7 +30,8 @@ async def until(condition):
 def test_a_race_of_two_steps_keeps_its_winner(rig, kind, cancels):
     async def handler():
         job = current_job()
-        rig.seen.append(await first_of(cancels, slow=job.step_async("slow", lambda: until(lambda: rig.seen)), fast=job.step_async("fast", int)))
+        slow = job.step_async("slow", lambda: until(lambda: rig.seen))
+        rig.seen.append(await first_of(cancels, slow=slow, fast=job.step_async("fast", int)))
         await job.sleep_async("nap", 1)
         await job.sleep_async("nap", 1)
 
@@ -81,7 +82,8 @@ def test_a_failure_can_win_a_race(rig):
 
 def test_a_sleep_wins_against_a_step_that_is_still_running(rig):
     async def handler(job):
-        rig.seen.append(await first_of(True, step=job.step_async("slow", lambda: until(lambda: rig.seen)), nap=job.sleep_async("nap", 0.02)))
+        slow = job.step_async("slow", lambda: until(lambda: rig.seen))
+        rig.seen.append(await first_of(True, step=slow, nap=job.sleep_async("nap", 0.1)))
         await job.sleep_async("later", 1)
 
     run = rig.run(handler)
@@ -187,7 +189,7 @@ def test_a_task_group_that_fails_is_no_race(rig):
 def test_a_step_that_nobody_awaits_has_its_failure_logged(rig, caplog):
     async def handler():
         task = asyncio.create_task(current_job().step_async("mail", lambda: 1 / 0))
-        await current_job().step_async("other", int)
+        await asyncio.sleep(0)
         task.add_done_callback(lambda task: task.cancelled() or task.exception())
 
     for kind in ("task", "workflow"):
@@ -195,4 +197,4 @@ def test_a_step_that_nobody_awaits_has_its_failure_logged(rig, caplog):
         run = getattr(rig.app, kind)(name=kind)(handler).send()
         rig.recorder.drain()
         run.wait()
-        assert wait_for(lambda: "'mail'" in caplog.text) and "ZeroDivisionError: division by zero" in run.info()["logs"]
+        assert "'mail'" in caplog.text and "ZeroDivisionError: division by zero" in run.info()["logs"]

@@ -14,8 +14,6 @@ from support import PATIENCE, raises
 
 
 class Declined(Exception):
-    code, status = "no_funds", 402
-
     def __init__(self):
         super().__init__("no money")
         vars(self).update(code="no_funds", status=402, request="secret")
@@ -156,6 +154,21 @@ def test_one_redrive_repeats_all_parallel_failures(rig):
     assert run.result() == ["a", "b", "c"]
 
 
+def test_a_refund_for_one_failure_also_keeps_a_redrive_from_repeating_the_failure_beside_it(rig):
+    async def handler(job):
+        first, ship = [asyncio.create_task(job.step_async(name, lambda: [rig.seen.append("ran"), fail()], attempts=1)) for name in "ab"]
+        try:
+            await first
+        except StepFailed:
+            await job.step_async("refund", int)
+        await ship
+
+    run = rig.dies(handler, "'b' has failed")
+    rig.redrive(run)
+    rig.is_dead(run, "'refund' began after")
+    assert len(rig.seen) == 2
+
+
 def test_a_failure_is_seen_only_after_the_steps_beside_it_are_saved(rig):
     async def handler(job):
         try:
@@ -226,8 +239,9 @@ def test_what_can_never_work_fails_at_once_and_says_why(rig):
 
 
 def test_a_task_refuses_the_calls_of_a_workflow(app, recorder):
-    for number, call in enumerate([lambda job: job.step("a", int, attempts=2), lambda job: job.receive("a"), lambda job: job.restart(),
-                                   lambda job: job.set_state(1), lambda job: job.race({"a": int}), lambda job: job.wait_any("a", timeout=1)]):
+    calls = [lambda job: job.step("a", int, attempts=2), lambda job: job.receive("a"), lambda job: job.restart(),
+             lambda job: job.set_state(1), lambda job: job.race({"a": int}), lambda job: job.wait_any("a", timeout=1)]
+    for number, call in enumerate(calls):
         run = app.task(name=str(number), attempts=1)(lambda: call(current_job())).send()
         recorder.drain()
         with raises("task_failed", "app.workflow"):

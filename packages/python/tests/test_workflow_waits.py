@@ -75,7 +75,7 @@ def test_a_begun_step_finishes_and_the_next_gets_the_cancel(rig):
 
     run = rig.run(lambda job: [job.step("first", first), job.step("second", rig.note("second"))])
     assert (run.status(), rig.seen) == ("CANCELLED", [])
-    assert [(record["name"], record["is"]) for record in rig.records(run, "done", "cancelled")] == [("first", "done"), ("second", "cancelled")]
+    assert [[record["name"] for record in rig.records(run, outcome)] for outcome in ("done", "cancelled")] == [["first"], ["second"]]
 
 
 def test_a_cancel_that_the_save_of_a_steps_beginning_reveals_comes_before_its_function(rig):
@@ -85,6 +85,20 @@ def test_a_cancel_that_the_save_of_a_steps_beginning_reveals_comes_before_its_fu
         job.step("first", rig.note("first"))
 
     assert (rig.run(handler).status(), rig.seen) == ("CANCELLED", [])
+
+
+def test_a_branch_whose_step_had_begun_does_not_go_on_beside_the_clean_up(rig):
+    async def branch(job):
+        await job.step_async("first", lambda step: [rig.app.run(job.id).request_cancel(), 1 // (step.attempt - 1)])
+        await job.step_async("second", rig.note("second"))
+
+    async def handler(job):
+        try:
+            await asyncio.gather(branch(job), job.wait_async("go"))
+        except CancelRequested:
+            await job.step_async("tidy", rig.note("tidy"))
+
+    assert (rig.run(handler).status(), rig.seen) == ("CANCELLED", ["tidy"])
 
 
 def test_a_cancel_does_not_hit_a_refund(rig):
@@ -143,7 +157,8 @@ def test_a_restart_waits_for_the_children_and_gives_the_next_ones_other_uids(rig
         return job.restart(again=False) if again else job.step("look", lambda: rig.seen[:])
 
     child = rig.app.task(name="child")(lambda: rig.seen.append(current_job().uid))
-    assert rig.result(handler)[:1] == rig.seen[:1] and len(set(rig.seen)) == 2
+    with rig.app.testing(strict=True) as rig.recorder:
+        assert rig.result(handler)[:1] == rig.seen[:1] and len(set(rig.seen)) == 2
 
 
 def test_a_message_that_would_start_the_workflow_is_not_lost_to_its_end(rig):

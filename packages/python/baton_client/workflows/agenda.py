@@ -20,7 +20,7 @@ class Agenda:
         self.deliveries = 0
         self.seen_position = 0  # The highest position among the delivered outcomes.
         self.called_at: dict[str, int] = {}  # For each name, the number of deliveries before it was called.
-        self.delivered_at: dict[str, int] = {}  # The same for its delivery.
+        self._setbacks: list[int] = []  # The same for each failure or cancel that was delivered.
         self.has_seen_failure = self.has_seen_cancel = False
         self.unfair_race = ""  # Why the handler must not go on. It may still fail, since a TaskGroup then cancels its tasks.
         self._unanswered: dict[Caller, None] = {}  # Some may never be awaited.
@@ -111,7 +111,8 @@ class Agenda:
         if outcome != "done" and (is_busy or any(self.open(StepCall))):
             return None
         del self._unanswered[caller]
-        self.delivered_at[call.name] = self.deliveries
+        if outcome != "done":
+            self._setbacks.append(self.deliveries)
         self.deliveries += 1
         self.seen_position = max(self.seen_position, position)
         self.has_seen_failure |= outcome == "failed"
@@ -120,15 +121,26 @@ class Agenda:
             self._last_fair_win = self.deliveries
         return caller, call
 
-    def to_cancel(self, unrun: frozenset[str] = frozenset()) -> list[OpenCall]:
-        """The calls that a requested cancel ends. The steps of `unrun` have just begun their first attempt, but have not been run."""
-        if self.has_seen_cancel or self.has_outcome():
-            return []
-        return [call for _, call in self._open.values() if not isinstance(call, StepCall)
-                or (not self.has_seen_failure and (call.name in unrun or call.name not in self._history.entries))]
+    def has_run(self, name: str) -> bool:
+        return name in self._history.entries and self._history.entries[name].runs > 0
 
-    def begun_after(self, failure: str, seen_at: int) -> Iterator[str]:
-        """Yields the names, from the last to the first, that have begun after the handler saw a failure as its delivery `seen_at`."""
-        position = self._history.entries[failure].position
+    def may_cancel(self, call: OpenCall) -> bool:
+        """Tells whether a requested cancel ends this call. After a failure, it must not hit the steps that clean up."""
+        return not (self.has_seen_cancel or self.has_outcome()
+                    or (isinstance(call, StepCall) and (self.has_seen_failure or self.has_run(call.name))))
+
+    def to_cancel(self) -> list[OpenCall]:
+        """Steps that have begun finish first, since their callers may then reach further steps."""
+        calls = [call for _, call in self._open.values()]
+        return [] if any(isinstance(call, StepCall) and self.has_run(call.name) for call in calls) else [*filter(self.may_cancel, calls)]
+
+    def unbegun_last_steps(self) -> list[str]:
+        """The steps that the handler has called after its last outcome, and that have yet to begin."""
+        return [call.name for caller, call in self.open(StepCall) if caller.made_at == self.deliveries and not self.has_run(call.name)]
+
+    def begun_after(self, failed: str) -> Iterator[str]:
+        """Yields the names, from the last to the first, that have begun since the handler saw this failure, or another one beside it."""
+        position = self._history.entries[failed].position
+        seen_at = next((each for each in self._setbacks if each >= self.called_at[failed]), self.deliveries)
         return (name for name, entry in reversed(self._history.entries.items())
                 if (self.called_at[name] > seen_at if name in self.called_at else entry.began > position))

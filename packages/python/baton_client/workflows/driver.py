@@ -43,6 +43,7 @@ class Driver:
         self._last_saved_name = next(reversed(self._entries), None)
         self.runs: dict[str, StepRun] = {}  # The attempts at steps whose ends are not saved yet.
         self.lacks_memory = False
+        self._started: set[str] = set()
         self._ended: list[StepRun] = []
         self._changed = threading.Condition(flow.lock)
         self._quiet = Quiet(self.wake)
@@ -85,6 +86,10 @@ class Driver:
             self._stir(caller)
             self._changed.notify()
 
+    def has_yet_to_start(self, name: str) -> bool:
+        with self._changed:
+            return self._agenda.is_open(name) and name not in self._started
+
     def stop(self) -> Future[None] | None:
         """Call it once the flow is finished. The future is done when all running steps have ended and are saved."""
         self.wake()
@@ -110,7 +115,7 @@ class Driver:
 
     def _run(self, stopped: Future[None]) -> None:
         with self._changed:
-            while self.runs or not (self._flow.verdict or self._flow.is_finished or self._context.lost):
+            while self.runs or not self._is_over():
                 self._is_idle = False
                 try:
                     if not self._advance():
@@ -127,7 +132,7 @@ class Driver:
                 run.abort(interrupts=self._context.stopped and not run.caller.runs_steps_itself)
             if run.caller.loop and run.caller.loop.is_closed():
                 self._end(run)
-        if self._flow.verdict or self._flow.is_finished or self._context.lost:
+        if self._is_over():
             self._dismiss_callers()
             return self._save_steps()
         if self._inbox.is_behind():
@@ -141,9 +146,13 @@ class Driver:
         if refusal := self._agenda.refusal_of_open_calls():
             raise GiveUp(refusal)
         self._count_crashes()
-        if self._to_cancel():  # Running steps finish first, and their callers may then reach further steps.
-            return self._save_steps() or (not self.runs and self._cancel(self._to_cancel()))
+        if self._is_cancelling() and not self.runs and (calls := self._agenda.to_cancel()):
+            return self._save([{"name": call.name, "kind": call.kind, "is": "cancelled"} for call in calls],
+                              {"op": "checkpoint", "cancelChildren": True})
         return self._read_gather() or self._save_first_event() or self._begin() or self._poll() or self._suspend()
+
+    def _is_over(self) -> bool:
+        return bool(self._flow.verdict or self._flow.is_finished or self._context.lost)
 
     def _patience(self) -> float:
         now = self._inbox.now()
@@ -161,12 +170,8 @@ class Driver:
             self._stir(taken[0])
         return bool(taken)
 
-    def _to_cancel(self, unrun: frozenset[str] = frozenset()) -> list[OpenCall]:
-        return self._agenda.to_cancel(unrun) if self._inbox.answer["cancelRequested"] else []
-
-    def _cancel(self, calls: list[OpenCall]) -> bool:
-        return self._save([{"name": call.name, "kind": call.kind, "is": "cancelled"} for call in calls],
-                          {"op": "checkpoint", "cancelChildren": True})
+    def _is_cancelling(self) -> bool:
+        return bool(self._inbox.answer["cancelRequested"])
 
     def _count_crashes(self) -> None:
         for caller, call in self._agenda.open(StepCall):
@@ -225,48 +230,47 @@ class Driver:
 
     def _begin(self) -> bool:
         """A wait that suspends the task is saved by that operation instead."""
-        now = self._inbox.now()
-        steps = [(caller, call) for caller, call in self._agenda.open(StepCall)
-                 if call.name not in self.runs and not (call.name in self._entries and (self._entries[call.name].due or 0) > now)]
-        if steps and self._context.is_draining:
-            return not self.runs and self._hand_over()
+        steps = [(caller, call) for caller, call in self._agenda.open(StepCall) if self._may_begin(call)]
         if not steps:
             return bool(self.runs and (records := self._waits.unsaved())) and self._save(records)
-        unrun = frozenset(call.name for _, call in steps if call.name not in self._entries)
+        if self._context.is_draining:
+            return not self.runs and self._hand_over()
+        spared = {call.name for _, call in steps if not self._agenda.may_cancel(call)}
+        self._save([*self._waits.unsaved(),
+                    *({"name": call.name, "kind": "step", "is": "begun", "attempt": self._attempt_of(call)} for _, call in steps)])
         runs = [self._new_run(caller, call) for caller, call in steps]
         try:
-            self._save([*self._waits.unsaved(),
-                        *({"name": run.call.name, "kind": "step", "is": "begun", "attempt": run.step.attempt} for run in runs)])
-        except BaseException:
+            if self._inbox.is_behind():  # A cancel that came before the step's beginning keeps its function from running.
+                self._read_inbox()
             for run in runs:
-                del self.runs[run.call.name]
-            raise
-        try:
-            self._start(runs, unrun)
+                if run.call.name in spared or not self._is_cancelling():
+                    self._start(run)
         finally:
             for run in runs:
-                if not run.is_started and run.call.name in self.runs:
+                if not run.is_started:
                     self._end(run)
         return True
 
-    def _start(self, runs: list[StepRun], unrun: frozenset[str]) -> None:
-        if self._inbox.is_behind():
-            self._read_inbox()
-        if unrun & {call.name for call in self._to_cancel(unrun)}:
-            cancelled = self._to_cancel(unrun)
-            for call in cancelled:
-                self.runs.pop(call.name, None)
-            self._cancel(cancelled)
-        for run in runs:
-            if self._agenda.is_open(run.call.name) and not (self._flow.verdict or self._context.lost):
-                if self._has_advanced():
-                    self._context.watch_step(run.call.name, "running")
-                run.caller.tell(run) if run.caller.runs_steps_itself else run.caller.start_beside(run.run)
-                run.is_started = True
+    def _may_begin(self, call: StepCall) -> bool:
+        is_resting = call.name in self._entries and (self._entries[call.name].due or 0) > self._inbox.now()
+        return call.name not in self.runs and not is_resting and not (self._is_cancelling() and self._agenda.may_cancel(call))
+
+    def _start(self, run: StepRun) -> None:
+        if self._agenda.is_open(run.call.name) and not self._is_over():
+            if self._has_advanced():
+                self._context.watch_step(run.call.name, "running")
+            if run.caller.runs_steps_itself:
+                run.caller.tell(run)
+            else:
+                run.caller.start_beside(run.run)
+            run.is_started = True
+            self._started.add(run.call.name)
+
+    def _attempt_of(self, call: StepCall) -> int:
+        return self._entries[call.name].failures + 1 if call.name in self._entries else 1
 
     def _new_run(self, caller: Caller, call: StepCall) -> StepRun:
-        failures = self._entries[call.name].failures if call.name in self._entries else 0
-        run = self.runs[call.name] = StepRun(self._flow, caller, call, failures + 1, self._end)
+        run = self.runs[call.name] = StepRun(self._flow, caller, call, self._attempt_of(call), self._end)
         return run
 
     def _poll(self) -> bool:

@@ -13,6 +13,7 @@ class Entry:
     kind: str
     began: int  # The position of its first record.
     is_open: bool = False  # An attempt or a wait has begun, and nothing has followed.
+    runs: int = 0  # How often a step's function may have been called.
     failures: int = 0
     due: int | None = None  # When the wait or the backoff ends, on the task's clock.
     is_postponed: bool = False
@@ -50,6 +51,7 @@ class History:
     def _advance(self, entry: Entry, name: str, record: Object) -> None:
         entry.is_open, entry.due, entry.is_postponed = record["is"] == "begun", record.get("due"), record.get("counts") is False
         entry.failures += record["is"] in ("retry", "failed") and not entry.is_postponed
+        entry.runs += entry.is_open - record.get("unrun", False)
         if record["is"] in OUTCOMES:
             entry.outcome, entry.position = record, self._position
         if record.get("from", {}).get("kind") == "signal":
@@ -61,7 +63,7 @@ class History:
 
     def _reset(self, name: str) -> None:
         entry = self.entries[name]
-        self.entries[name] = Entry(entry.kind, entry.began, gather=entry.gather and dict(entry.gather, reread=True))
+        self.entries[name] = Entry(entry.kind, entry.began, runs=entry.runs, gather=entry.gather and dict(entry.gather, reread=True))
         self.fatal.pop(name, None)
         self.state.pop("seen", None)
 

@@ -8,6 +8,7 @@ import inspect
 import itertools
 import json
 import logging
+import operator
 import re
 import threading
 import traceback
@@ -265,7 +266,7 @@ class Job:
             return self._send_child(waiter, call, False)
 
         def send() -> Any:
-            sending = _then(self._send_child(waiter, call, False), lambda run: run.id)
+            sending = _then(self._send_child(waiter, call, False), operator.attrgetter("id"))
             return sending if waiter is ASYNC else block(sending)
 
         return _then(flow.step(waiter, utf8(f"spawn {call.name}")[:200].decode(errors="ignore"), send),

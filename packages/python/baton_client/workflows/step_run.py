@@ -57,11 +57,12 @@ class StepRun:
         self.children = 0  # How many it has spawned.
         self._flow, self._on_end = flow, on_end
         self._interrupter = Interrupter(self)
-        self._result: Object = {"is": "retry", "error": "it was not run to its end", "counts": False}
+        self._result: Object = {"is": "retry", "error": "it was not run", "counts": False, "unrun": True}
         self._delay: float = 0
 
     async def run(self) -> None:
         """Only in the handler's own thread does it raise what ends the whole attempt."""
+        self._result = {"is": "retry", "error": "it was refused", "counts": False}
         self._task = self.caller.loop and asyncio.current_task()  # A loop has only weak references to its tasks.
         timer = threading.Timer(self.call.options.get("timeout", 0), self._time_out)
         outer = current_run.set(self)
@@ -151,7 +152,7 @@ class StepRun:
             self._flow.log_step_failure(self.call.name, f"has failed in attempt {attempt}", raised)
 
     def records(self, now: int) -> list[Object]:
-        timing = due_in(now, self._delay) if self._result.get("is") == "retry" else {}
+        timing = due_in(now, self._delay) if self._result.get("is") == "retry" and "unrun" not in self._result else {}
         return [{"name": self.call.name, **self._result, **timing}] if self._result else []
 
 

@@ -168,6 +168,8 @@ class Workflow(Flow):
 
     async def finish(self, waiter: Waiter, failure: BaseException | None) -> Operation | None:
         causes = _causes_of(failure)
+        if failure is None:
+            await self._let_last_steps_begin(waiter)
         with self.lock:
             if failure is None and (refusal := self._agenda.refusal_of_return()):
                 self.decide(GiveUp(refusal))
@@ -192,6 +194,14 @@ class Workflow(Flow):
             self._warn_of_unread_messages()
             return {"op": "fail", "cancelled": True, "reason": "it was asked to cancel"}
         return None
+
+    async def _let_last_steps_begin(self, waiter: Waiter) -> None:
+        """A step in an asyncio task that the handler has made just before its return still gets one attempt."""
+        await waiter.sleep(0)
+        with self.lock:
+            names = self._agenda.unbegun_last_steps()
+        while not (self.verdict or self.context.lost) and any(map(self._driver.has_yet_to_start, names)):
+            await waiter.sleep(0.001)
 
     def completed(self, completion: Operation) -> Operation:
         """The cluster turns it down if a message that would have started the workflow has come since."""
@@ -230,12 +240,9 @@ class Workflow(Flow):
     async def _die(self, waiter: Waiter, fatal: list[str]) -> None:
         """A redrive also repeats the failures beside these, or else each of them would need a redrive of its own."""
         agenda, redrives = self._agenda, self._inbox.answer["redrives"]
-        later = {name: list(agenda.begun_after(name, agenda.delivered_at[name]))[::-1][:_LATER_MAX] for name in fatal}
-        first_seen = min(agenda.delivered_at[name] for name in fatal)
-        for name, entry in self._entries.items():
-            if name not in later and entry.outcome and entry.outcome["is"] == "failed":
-                if not any(agenda.begun_after(name, min(agenda.delivered_at.get(name, first_seen), first_seen))):
-                    later[name] = []
+        later = {name: list(agenda.begun_after(name))[::-1][:_LATER_MAX] for name in fatal}
+        later |= {name: [] for name, entry in self._entries.items()
+                  if _outcome(entry).get("is") == "failed" and name in agenda.called_at and not any(agenda.begun_after(name))}
         reason = str(self._raised[fatal[-1]])
         if redrives and later[fatal[-1]]:
             reason += (f". A redrive does not repeat it, because {', '.join(map(repr, later[fatal[-1]]))} began after that failure. "
