@@ -23,6 +23,13 @@ def test_the_readme_has_at_most_900_words():
     assert len(README.read_text().split()) <= 900
 
 
+def test_the_rules_of_workflows_have_at_most_1500_words_besides_those_of_the_earlier_release():
+    sections = re.split(r"^(?=## )", (DOCS / "reference/workflows.md").read_text(), flags=re.M)
+    current = [section for section in sections if not section.startswith("## The rules of 0.4.0\n")]
+    assert len(current) == len(sections) - 1
+    assert len("".join(current).split()) <= 1500
+
+
 def test_the_figures_of_the_readme_are_those_of_the_benchmarks():
     measured = {word for page in pages("benchmarks") for word in page.read_text().split()}
     rows = re.findall(r"^\|.*\| ([\d,.]+) \S+ \|.*: ([\d,.]+) ", README.read_text(), re.M)
