@@ -37,6 +37,7 @@ type NoInput = Record<string, never>;
 type WithSchema<Input, Output> = TaskOptions & { input: Schema<Input, Output> };
 type RunsOf<Calls> = { -readonly [I in keyof Calls]: Calls[I] extends Call<infer Result> ? Run<Result> : never };
 type AnyHandler = Handler<never, unknown>;
+type Definition = [name: string | AnyHandler, options?: TaskOptions | AnyHandler, handler?: AnyHandler];
 
 export class App {
   readonly name: string | undefined;
@@ -56,6 +57,9 @@ export class App {
     this.#handlers = new Handlers(log, {
       send: (calls) => this.#send(calls, false),
       outcome: (id) => this.#broker.info(id, 0),
+      run: (id) => this.run(id),
+      workflow: (id, token) => this.#broker.workflow(id, token),
+      checkpointFrom: (id, offset, token) => this.#broker.checkpointFrom(id, offset, token),
       maxTasks: (queue) => this.#broker.maxTasks(queue),
       queueSettings: (queue) => this.#queueSettings(queue).catch(() => undefined),
       warn: log.warn,
@@ -70,11 +74,18 @@ export class App {
   task<I extends object = NoInput, R = unknown>(name: string, handler: Handler<I, R>): Task<I, R>;
   /** Defines a task with its function's name. A minifier may change that name. */
   task<I extends object = NoInput, R = unknown>(handler: Handler<I, R>): Task<I, R>;
-  task(name: string | AnyHandler, options: TaskOptions | AnyHandler = {}, handler?: AnyHandler): unknown {
-    if (typeof name === "function") return this.#define(name.name, options as TaskOptions, name);
-    if (typeof options === "function") return this.#define(name, (handler ?? {}) as TaskOptions, options);
-    if (typeof handler !== "function") throw invalid(`task ${name} needs a handler; app.declare() takes none`);
-    return this.#define(name, options, handler);
+  task(...definition: Definition): unknown {
+    return this.#defineServed(false, ...definition);
+  }
+
+  /** Defines a task whose steps have their own attempts, and which can receive messages, be cancelled gently, and restart. */
+  workflow<I extends object, O, R>(name: string, options: WithSchema<I, O>, handler: Handler<O, R>): Task<I, R>;
+  workflow<I extends object = NoInput, R = unknown>(name: string, options: TaskOptions, handler: Handler<I, R>): Task<I, R>;
+  workflow<I extends object = NoInput, R = unknown>(name: string, handler: Handler<I, R>): Task<I, R>;
+  /** Defines a workflow with its function's name. A minifier may change that name. */
+  workflow<I extends object = NoInput, R = unknown>(handler: Handler<I, R>): Task<I, R>;
+  workflow(...definition: Definition): unknown {
+    return this.#defineServed(true, ...definition);
   }
 
   /** Declares a task that another program runs. */
@@ -168,7 +179,14 @@ export class App {
     this.#rest.cluster.close();
   }
 
-  #define(name: string, options: TaskOptions & { input?: Schema }, handler?: AnyHandler): unknown {
+  #defineServed(isWorkflow: boolean, ...[name, options = {}, handler]: Definition): unknown {
+    if (typeof name === "function") return this.#define(name.name, options as TaskOptions, name, isWorkflow);
+    if (typeof options === "function") return this.#define(name, (handler ?? {}) as TaskOptions, options, isWorkflow);
+    if (typeof handler !== "function") throw invalid(`task ${name} needs a handler; app.declare() takes none`);
+    return this.#define(name, options, handler, isWorkflow);
+  }
+
+  #define(name: string, options: TaskOptions & { input?: Schema }, handler?: AnyHandler, isWorkflow = false): unknown {
     const { input: schema, result: keepsResult = true, cron, zone, every, missed, overlap, ...sendOptions } = options;
     if (schema && !schema["~standard"]) throw invalid(`the option input of ${name} must be a Standard Schema`);
     if ("tx" in options) throw invalid("tx is an option of one send, not of a definition: write task.send(input, { tx })");
@@ -187,7 +205,7 @@ export class App {
     const task = taskWith({}).options(sendOptions);
     const { queue } = encode(task.call()); // A malformed option is refused here, and not at the first send.
     const addSchedule = this.#schedules.prepare(task.call(), { cron, zone, every, missed, overlap });
-    this.#handlers.addTask({ name, queue, keepsResult, schema }, handler);
+    this.#handlers.addTask({ name, queue, keepsResult, schema, isWorkflow }, handler);
     if (addSchedule() && this.#workers.length > 0)
       this.#handlers.log.warn(`the worker may miss the schedule of ${name}: define its task before app.work()`);
     return task;

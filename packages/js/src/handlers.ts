@@ -7,15 +7,15 @@ import { Attempt, type Runner } from "./running/attempt.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
 import { Hooks } from "./running/hooks.js";
 import { ERROR_LENGTH_MAX, type Log } from "./running/log.js";
-import { framesOf, isPublic, stacksOf } from "./running/stacks.js";
+import { isPublic } from "./running/stacks.js";
 import { traceRun } from "./running/tracing.js";
 import { WorkerHooks } from "./running/worker-hooks.js";
-import { type Schema, validate } from "./sending/task.js";
+import type { Schema } from "./sending/task.js";
 import { ClaimLost, GiveUp, invalid, TaskFailed, TimeoutError } from "./values/errors.js";
 import { warnOfLargeIntegers } from "./values/json.js";
-import { type Claim, decodeEvent, describe, type Ending, hasSteps, type Notice } from "./values/records.js";
+import { type Claim, decodeEvent, describe, type Ending, type Notice } from "./values/records.js";
 import { fromStored, isRecord } from "./values/values.js";
-import type { Client } from "./workflows/children.js";
+import type { Client } from "./workflows/rules.js";
 import { TaskState } from "./workflows/task-state.js";
 
 const EVENT_NAME = /^(.+)@(\d+)( deleted)?$/;
@@ -27,7 +27,7 @@ export type Hook<Subject, Value> = (subject: Subject, next: () => Promise<Value>
 /** `queueSettings` asks for what a claim does not tell. It returns nothing if the cluster does not answer. */
 type AppAccess = Client & { queueSettings(queue: string): Promise<QueueSettings | undefined> };
 export type QueueSettings = { maxAttempts: number; onUncertain: string };
-type Definition = { name: string; queue: string; keepsResult: boolean; schema?: Schema };
+type Definition = { name: string; queue: string; keepsResult: boolean; schema?: Schema; isWorkflow?: boolean };
 type Served = Definition & { handler: Handler<never, unknown> };
 
 export async function through<S, V>(hooks: Hook<S, V>[], subject: S, action: () => Promise<V>): Promise<V> {
@@ -98,7 +98,7 @@ export class Handlers implements Runner {
     } catch (thrown) {
       error = thrown;
       try {
-        ending = endingOfError(thrown, attempt, (decisive) => state.workflow?.reasonPrefix(decisive) ?? "");
+        ending = state.rules?.endingOf(thrown) ?? endingOfError(thrown, attempt, () => "");
       } catch (mistake) {
         ending = { op: "fail", reason: String(mistake), withheld: isPublic(mistake) ? undefined : "an error that cannot be read" };
         error = new Error(ending.reason, { cause: thrown });
@@ -110,7 +110,7 @@ export class Handlers implements Runner {
       error = error && error !== reason ? Object.assign(new reason.constructor(reason.message), { cause: error }) : reason;
       ending = attempt.stopped;
     }
-    if (ending.op === "fail" && (attempt.stopped || !attempt.lost)) {
+    if (ending.op === "fail" && !ending.cancelled && (attempt.stopped || !attempt.lost)) {
       await this.report(attempt, ending, error ?? new Error(ending.reason), job);
     }
     attempt.end();
@@ -120,7 +120,7 @@ export class Handlers implements Runner {
   #prepare(attempt: Attempt): { served: Served | undefined; state: TaskState; job: Job } {
     const { claim } = attempt;
     const { served, event } = this.#find(claim);
-    const state = new TaskState(attempt, this.#client);
+    const state = new TaskState(attempt, this.#client, served?.isWorkflow === true);
     const job = new Job(attempt, this.#client, state, event ?? fromStored(claim.payload || undefined, claim.payloadBase64) ?? {});
     return { served, state, job };
   }
@@ -129,17 +129,18 @@ export class Handlers implements Runner {
   async #call(served: Served, attempt: Attempt, state: TaskState, job: Job): Promise<Ending> {
     const { claim } = attempt;
     warnOfLargeIntegers(claim.payload, `the input of ${describe(claim)}`, this.log.warn);
+    const workflow = served.isWorkflow || claim.checkpointPieces ? await state.load() : undefined;
+    if (workflow) Object.assign(job, { input: workflow.restartedWith ?? job.input });
     let suspension: Ending | undefined;
     const call = async () => {
       attempt.scope = new AsyncResource("BatonHandler");
       if (!isRecord(job.input)) throw new GiveUp("the payload is not a JSON object");
-      const input = served.schema ? await validate(served.schema, job.input, (reason) => new GiveUp(reason)) : job.input;
-      const outcome = await attempt.call(async () => {
-        if (hasSteps(claim)) await state.asWorkflow().resume();
-        return await served.handler(input as never, job);
-      });
-      if (state.workflow) suspension = await state.workflow.finish("error" in outcome ? outcome : undefined);
-      if (suspension) return undefined;
+      const input = served.schema ? await state.parse(served.schema, job.input) : job.input;
+      const outcome = await state.run(async () => await served.handler(input as never, job));
+      if ("ending" in outcome) {
+        suspension = outcome.ending;
+        return undefined;
+      }
       if ("error" in outcome) throw outcome.error;
       if (attempt.stopped) throw attempt.signal.reason;
       return outcome.value;
@@ -148,7 +149,8 @@ export class Handlers implements Runner {
     const hooked = hooks.length > 0 ? () => through(hooks, job, call) : call;
     const result = await attempt.enter(job, () => traceRun(claim, hooked));
     if (suspension) return suspension;
-    return served.keepsResult ? endingOfResult(result) : { op: "complete" };
+    const ending = served.keepsResult ? endingOfResult(result) : ({ op: "complete" } as const);
+    return workflow ? { ...ending, news: workflow.news } : ending;
   }
 
   async report(attempt: Attempt, ending: Ending, error: unknown, job?: Job): Promise<void> {
@@ -160,7 +162,7 @@ export class Handlers implements Runner {
 
   async #report(attempt: Attempt, ending: Ending & { op: "fail" }, error: unknown, job: Job): Promise<void> {
     const when = attempt.stopped && error instanceof TimeoutError ? " at its time limit" : "";
-    const isOpen = this.#logError(attempt, `${describe(attempt.claim)} failed${when}`, error, ending.reason);
+    const isOpen = attempt.logError(`${describe(attempt.claim)} failed${when}`, error, ending.reason);
     ending.reason = this.log.mask((!isOpen && ending.withheld) || ending.reason).slice(0, ERROR_LENGTH_MAX);
     delete ending.withheld;
     attempt.host.decide?.(attempt, ending);
@@ -179,20 +181,15 @@ export class Handlers implements Runner {
   }
 
   async #callHooks(attempt: Attempt, job: Job, error: unknown): Promise<void> {
+    attempt.runsHooks = true;
     for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));
       } catch (mistake) {
-        this.#logError(attempt, `a hook of onLastFailure failed for ${describe(attempt.claim)}`, mistake);
+        attempt.logError(`a hook of onLastFailure failed for ${describe(attempt.claim)}`, mistake);
       }
     }
-  }
-
-  /** Also stores the stacks, and returns whether they could keep their messages. */
-  #logError(attempt: Attempt, text: string, error: unknown, reason?: string): boolean {
-    const isOpen = this.log.error(text, error, { reason, ifAsked: !attempt.host.isWorker });
-    if (this.log.taskLogs) attempt.log(stacksOf(error, isOpen ? undefined : framesOf), "stderr");
-    return isOpen;
+    attempt.runsHooks = false;
   }
 
   async #isLast({ claim, counts: { failures, expiries = 0 } }: Attempt): Promise<boolean> {

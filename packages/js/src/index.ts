@@ -1,7 +1,7 @@
 // `baton-client`: all that the package offers to an application.
 export { App, type AppOptions } from "./app.js";
 export type { Handler, Hook } from "./handlers.js";
-export { currentJob, type Job } from "./job.js";
+export { type Arrival, currentJob, type Job, type Winner } from "./job.js";
 export type { Logger } from "./running/log.js";
 export type { Testing } from "./running/memory.js";
 export type { Worker, WorkOptions } from "./running/worker.js";
@@ -33,3 +33,5 @@ export {
 export type { Json } from "./values/json.js";
 export type { PublishOptions, Status, TaskInfo, TopicEvent } from "./values/records.js";
 export { verifyWebhook, type WebhookHeaders } from "./values/webhooks.js";
+export type { Step, StepOptions } from "./workflows/rules.js";
+export type { WaitAnyOptions } from "./workflows/workflow.js";

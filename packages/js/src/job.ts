@@ -4,18 +4,27 @@ import type { Attempt } from "./running/attempt.js";
 import { type Context, currentContext } from "./running/context.js";
 import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
-import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
+import { type Call, mergeOptions, overLimitFor, type SendOptions } from "./sending/task.js";
 import { BatonError, type Duration, invalid } from "./values/errors.js";
 import type { IfKnown, Json } from "./values/json.js";
 import { checkName, digestOf } from "./values/values.js";
-import type { Client } from "./workflows/children.js";
+import type { Client, Step, StepOptions } from "./workflows/rules.js";
 import type { TaskState } from "./workflows/task-state.js";
+import type { WaitAnyOptions } from "./workflows/workflow.js";
 
 const PROGRESS_BYTES_MAX = 200;
 
 type ResultOf<Given> = Given extends Call<infer Result> ? Result : never;
 type ResultsOf<Calls> = { -readonly [I in keyof Calls]: ResultOf<Calls[I]> };
 type JsonResultsOf<Calls> = { -readonly [I in keyof Calls]: Json<ResultOf<Calls[I]>> };
+
+type Action<Result> = (step: Step) => Result | PromiseLike<Result>;
+
+/** What has ended a `job.waitAny()`. */
+export type Arrival<Value = unknown> =
+  { kind: "signal" | "message"; name: string; value: Value } | { kind: "timeout"; name: null; value: null };
+/** The step that has won a `job.race()`, given the results of all its steps by name. */
+export type Winner<Results> = { [Name in keyof Results]: { name: Name; value: Json<Results[Name]> } }[keyof Results];
 
 export class Job {
   readonly id: string;
@@ -52,7 +61,7 @@ export class Job {
 
   /** @internal The sends of this attempt, and the step that the running code is in. Another copy of the package may call this. */
   currentSends(): { sends: HandlerSends; step: string | undefined } {
-    return { sends: this.#attempt.sends, step: this.#state.workflow?.stepName };
+    return { sends: this.#attempt.sends, step: this.#state.rules?.names.current?.name };
   }
 
   /** @internal */
@@ -106,33 +115,51 @@ export class Job {
     return this.#state.save(value);
   }
 
-  /** Sends a child. With `withCompletion`, the child exists only if this attempt succeeds. */
-  async spawn<Result>(call: Call<Result>, options: SendOptions = {}): Promise<Run<Result>> {
-    const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
-    const child = { ...call, options: mergeOptions(call.options, { ...options, parent }) };
-    const inStep = this.#state.workflow?.stepSuffix !== undefined;
-    if (inStep && child.options.withCompletion) {
-      throw invalid("a step cannot spawn withCompletion: a later failure would discard the child, and the step would stay saved");
+  /** Sends a child. In an `app.task`, `withCompletion` lets the child exist only if this attempt succeeds. In a workflow, it is a step. */
+  spawn<Result>(call: Call<Result>, options: SendOptions = {}): Promise<Run<Result>> {
+    try {
+      const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
+      const merged = mergeOptions(call.options, { ...options, parent });
+      const child = { ...call, options: { ...merged, ...(parent && overLimitFor(this.#attempt.claim, merged)) } };
+      return (this.#state.rules?.spawn(child) ?? this.#client.send([child]).then(([run]) => run)) as Promise<Run<Result>>;
+    } catch (error) {
+      return Promise.reject(error);
     }
-    if (!inStep) this.#state.workflow?.checkActive();
-    return (await this.#client.send([child]))[0] as Run<Result>;
   }
 
-  /** Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once. */
-  step<Result>(this: Job & IfKnown<Result>, name: string, action: () => Result | PromiseLike<Result>): Promise<Json<Result>>;
-  step<Result>(name: string, action: () => Result | PromiseLike<Result>): Promise<Result>;
-  step(name: string, action: () => unknown): Promise<unknown> {
-    return this.#state.asWorkflow().guard((workflow) => workflow.step(name, action));
+  /**
+   * Calls the function and saves its result as JSON, or returns the result that is saved. A step runs at least once.
+   * Only in an `app.workflow`, it takes options, passes its function a `Step`, and throws StepFailed after its last attempt.
+   */
+  step<Result>(this: Job & IfKnown<Result>, name: string, action: Action<Result>, options?: StepOptions): Promise<Json<Result>>;
+  step<Result>(name: string, action: Action<Result>, options?: StepOptions): Promise<Result>;
+  step(name: string, action: Action<unknown>, options?: StepOptions): Promise<unknown> {
+    return this.#state.withSteps().step(name, action, options);
+  }
+
+  /** Runs the functions as parallel steps, and returns or throws the first outcome. The others finish their attempts. */
+  race<Results>(actions: { [Name in keyof Results]: Action<Results[Name]> }, options?: StepOptions): Promise<Winner<Results>> {
+    return this.#state.asWorkflow("job.race()").race(actions, options) as Promise<Winner<Results>>;
   }
 
   /** Gives up the slot for this long. The handler then runs again from its start, and skips the saved steps. */
   sleep(name: string, duration: Duration): Promise<void> {
-    return this.#state.asWorkflow().guard((workflow) => workflow.sleep(name, duration));
+    return this.#state.withSteps().sleep(name, duration) as Promise<void>;
   }
 
   /** Gives up the slot until the task has the signal of this name. Returns its value, or null at the timeout. */
   wait<Value = unknown>(name: string, options: WaitOptions = {}): Promise<Value | null> {
-    return this.#state.asWorkflow().guard((workflow) => workflow.wait(name, options));
+    return this.#state.withSteps().wait(name, options) as Promise<Value | null>;
+  }
+
+  /** Gives up the slot until there is a message of this name, and takes it. Throws WaitTimedOut at the timeout. */
+  receive<Value = unknown>(name: string, options: WaitOptions = {}): Promise<Value> {
+    return this.#state.asWorkflow("job.receive()").receive(name, options) as Promise<Value>;
+  }
+
+  /** Gives up the slot until the first of the signals, the messages and the timeout has come, and says which. */
+  waitAny<Value = unknown>(name: string, options: WaitAnyOptions): Promise<Arrival<Value>> {
+    return this.#state.asWorkflow("job.waitAny()").waitAny(name, options) as Promise<Arrival<Value>>;
   }
 
   /** Makes a child of each call, and gives up the slot until all have ended. Returns their results in order, or throws ChildFailed. */
@@ -143,13 +170,24 @@ export class Job {
   ): Promise<JsonResultsOf<Calls>>;
   gather<const Calls extends readonly Call[]>(name: string, calls: Calls): Promise<ResultsOf<Calls>>;
   gather(name: string, calls: readonly Call[]): Promise<unknown> {
-    return this.#state.asWorkflow().guard((workflow) => workflow.gather(name, [...calls]));
+    return this.#state.withSteps().gather(name, calls);
+  }
+
+  /** Drops the saved steps, and runs the workflow from its start with this input. It never settles, so write `return job.restart(…)`. */
+  restart(input: object = {}): Promise<never> {
+    return this.#state.asWorkflow("job.restart()").restart(input);
+  }
+
+  /** Publishes a JSON value for `run.state()`, with the workflow's next save. */
+  setState(value: unknown): void {
+    this.#state.asWorkflow("job.setState()").setState(value);
   }
 
   /** An idempotency key for another service, which is the same in every attempt. Each repetition of a step has its own keys. */
   key(name: string): string {
-    this.#state.workflow?.noteKey(name, currentJob() === this);
-    return digestOf([this.id, this.name, this.#attempt.claim.payload ?? "", checkName(name) + (this.#state.workflow?.stepSuffix ?? "")]);
+    const unique = this.#state.rules?.keyName(name, currentJob() === this) ?? checkName(name);
+    const { isWorkflow, runNumber } = this.#state;
+    return digestOf(isWorkflow ? [this.uid, String(runNumber), unique] : [this.id, this.name, this.#attempt.claim.payload ?? "", unique]);
   }
 }
 

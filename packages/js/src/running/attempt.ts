@@ -6,6 +6,7 @@ import type { Claim, Ending, Notice, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
 import { HandlerSends } from "./handler-sends.js";
 import { ERROR_LENGTH_MAX, type Log } from "./log.js";
+import { framesOf, stacksOf } from "./stacks.js";
 import type { WorkerHooks } from "./worker-hooks.js";
 
 export type HandlerOutcome = { value: unknown } | { error: unknown };
@@ -18,6 +19,8 @@ export interface Host {
   readonly isWorker?: boolean;
   /** An `app.workflow` gives its task back after each step, by a release without a delay, so that a test replays it as often as it can. */
   readonly replaysEachStep?: boolean;
+  /** How many seconds a function may take to end after it was told to stop. */
+  grace?: number;
   /** True once the worker was told to stop. No new step begins then. */
   isStopping?(): boolean;
   /** Takes in the news of lost claims without waiting for the event loop. */
@@ -55,6 +58,8 @@ export class Attempt {
   reported: Promise<void> | undefined;
   /** The task's counts before this attempt. A saved step resets them. */
   counts: { failures: number; expiries?: number };
+  /** True while the hooks of onLastFailure run, which get the job of an attempt that has ended. */
+  runsHooks = false;
   readonly #saves: ((error?: BatonError, news?: number) => void)[] = [];
   #abort: AbortController | undefined;
   #context: Context | undefined;
@@ -122,6 +127,13 @@ export class Attempt {
 
   log(line: string, stream?: "stderr"): void {
     this.update({ op: "log", text: `${this.logging.mask(line).slice(0, stream && ERROR_LENGTH_MAX)}\n`, stream });
+  }
+
+  /** Writes an error to the logger and its stacks to the task's log. Returns whether the cluster may store its messages. */
+  logError(text: string, error: unknown, reason?: string): boolean {
+    const isOpen = this.logging.error(text, error, { reason, ifAsked: !this.host.isWorker });
+    if (this.logging.taskLogs) this.log(stacksOf(error, isOpen ? undefined : framesOf), "stderr");
+    return isOpen;
   }
 
   /** Returns once the checkpoint is durable, with the task's count of news. */

@@ -11,7 +11,7 @@ const DAY = 86400;
 /** A postponed task returns to the front of its queue. This is long enough for the worker to reach the tasks behind the refused ones. */
 const MEMORY_FULL_DELAY = 60;
 
-export function endingOfResult(result: unknown): Ending {
+export function endingOfResult(result: unknown): Ending & { op: "complete" } {
   try {
     return { op: "complete", result: toStoredJson(result, "the result"), resultType: "application/json" };
   } catch (error) {
@@ -20,7 +20,7 @@ export function endingOfResult(result: unknown): Ending {
 }
 
 /** Returns the member of an AggregateError that decides how the attempt ends. Any other error is returned as it is. */
-function decisive(thrown: unknown, attempt: Attempt): unknown {
+export function decisive(thrown: unknown, attempt: Attempt): unknown {
   if (!(thrown instanceof AggregateError && thrown.errors?.length > 0)) return thrown;
   const errors = thrown.errors.map((error) => decisive(error, attempt));
   const fails = (error: unknown) => !(error instanceof Postpone || attempt.sends.postponesForMemory(error));
@@ -31,7 +31,11 @@ function decisive(thrown: unknown, attempt: Attempt): unknown {
 const isFinal = (error: unknown): error is Error => error instanceof GiveUp || error instanceof ChildFailed;
 
 /** `prefixOf` returns the start of the reason, which names the step that an error came from. Throws for an invalid delay. */
-export function endingOfError(thrown: unknown, attempt: Attempt, prefixOf: (error: unknown) => string): Ending {
+export function endingOfError(
+  thrown: unknown,
+  attempt: Attempt,
+  prefixOf: (error: unknown) => string,
+): Exclude<Ending, { op: "complete" }> {
   const error = decisive(thrown, attempt);
   if (error instanceof Postpone) return { op: "release", delay: Math.max(0.001, secondsLeft(error.delay, "the delay")) };
   if (attempt.sends.postponesForMemory(error)) {
@@ -53,7 +57,8 @@ export function endingOfUnknown(attempt: Attempt, warn: Warn): Ending {
   const dueFor = (Date.now() - dueAt) / 1000 || 0;
   const reason = `the worker has no handler for the unknown type ${inspect(taskType)}`;
   // A workflow may have slept for most of that time.
-  if (dueFor >= DAY && !hasSteps(attempt.claim)) return { op: "fail", reason: `${reason}, and the task has waited for a day`, dead: true };
+  const isWorkflow = hasSteps(attempt.claim) || attempt.claim.checkpointPieces;
+  if (dueFor >= DAY && !isWorkflow) return { op: "fail", reason: `${reason}, and the task has waited for a day`, dead: true };
   const pause = Math.min(Math.max(Math.round(dueFor) / 10, 1), 300);
   const warning = `${reason}, so task ${taskId} is postponed by ${pause} s`;
   warn(warning);

@@ -85,6 +85,7 @@ export class Worker {
     this.name = options.name ?? `${hostname()}-${process.pid}-${randomBytes(3).toString("hex")}`;
     this.#drain = seconds(options.drain ?? 30, "drain");
     const grace = seconds(options.grace ?? 5, "grace");
+    this.#host.grace = grace;
     const health = options.health === undefined ? undefined : addressOf(options.health);
     const authorities = settings.urls.some((url) => url.startsWith("https")) ? (tls as Trust).getCACertificates?.() : undefined;
     this.#handlers = handlers;

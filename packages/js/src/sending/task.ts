@@ -1,7 +1,7 @@
 // A task as its sender sees it: its options, its typed calls, and how a call is written for the REST API.
 import { type Duration, invalid } from "../values/errors.js";
 import type { Claim, NewTask } from "../values/records.js";
-import { checkOptions, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
+import { backoffOf, checkOptions, isRecord, seconds, secondsLeft, toJson } from "../values/values.js";
 import type { MessageOptions } from "./by-key.js";
 import type { Run } from "./run.js";
 
@@ -111,10 +111,7 @@ const UNCHANGED = ["queue", "priority", "orderKey", "latest", "fairKey", "fairWe
 const DURATIONS = ["totalTimeout", "waitTimeout", "ttl", "maxDelay"];
 const CONVERTED: { [Name in keyof Options]?: (value: Options[Name]) => object } = {
   attempts: (maxAttempts) => ({ maxAttempts }),
-  backoff: (backoff) => {
-    const [min = "", max = min] = String(backoff).split(/\.\.(.*)/);
-    return { backoffMin: seconds(min, "backoff"), backoffMax: seconds(max, "backoff") };
-  },
+  backoff: backoffOf,
   timeout: (timeout) => ({ executionTimeout: seconds(timeout, "timeout") }),
   delay: (delay) => ({ delay: secondsLeft(delay, "delay") }),
   at: (at) => ({ runAt: (at as Date).toJSON?.() ?? String(at) }),

@@ -9,7 +9,15 @@ const SMALL_PIECE_BYTES = 4096;
 export const JOURNAL_BYTES_MAX = 32 << 20;
 
 /** `run` counts the restarts, and `arguments` is the input that the last restart has given. */
-export type Header = { batonSteps: number; run: number; arguments?: object };
+export interface Header {
+  batonSteps: number;
+  run: number;
+  arguments?: object;
+  /** The task's count of news when the run began. */
+  news?: number;
+  /** The output of the handler's schema. */
+  input?: string;
+}
 export type Kind = "step" | "sleep" | "wait" | "receive" | "any" | "gather";
 export type Source = { kind: "signal" | "message" | "timeout"; name?: string | null };
 
@@ -36,6 +44,10 @@ export interface JournalRecord {
   children?: string[];
   digest?: string;
   failed?: ChildFailure[];
+  /** The results of failed children that a round has read again. */
+  reread?: { index: number; value: unknown }[];
+  /** How many states the handler had set. */
+  count?: number;
   redrives?: number;
   later?: string[];
 }

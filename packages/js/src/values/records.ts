@@ -116,8 +116,11 @@ export type Save = {
   forgetSignals?: string[];
   cancelChildren?: boolean;
 };
-/** With `news`, the task is suspended until it has more news than that, the delay is over, or the children have ended. */
-export type Wait = { delay?: number; signal?: string; children?: boolean; news?: number };
+/**
+ * With `news`, the task is suspended until it has more news than that, the delay is over, or the children have ended.
+ * `wait` names a step or wait, for display.
+ */
+export type Wait = { delay?: number; signal?: string; children?: boolean; news?: number; wait?: string };
 
 export type Ending =
   | { op: "complete"; result?: string; resultType?: string; news?: number }

@@ -44,6 +44,12 @@ function parseDuration(text: string, what: string): number {
 export const secondsLeft = (duration: Duration, what: string) =>
   typeof duration === "number" && duration < 0 ? 0 : seconds(duration, what);
 
+/** Reads a growing pause such as "10s..1h", or a fixed one. */
+export function backoffOf(backoff: Duration): { backoffMin: number; backoffMax: number } {
+  const [min = "", max = min] = String(backoff).split(/\.\.(.*)/);
+  return { backoffMin: seconds(min, "backoff"), backoffMax: seconds(max, "backoff") };
+}
+
 /** Like JSON.stringify, but refuses what that would silently turn into `null` or `{}`, other than undefined. */
 export function toJson(value: unknown, what: string, replacer = refuseLoss): string {
   try {

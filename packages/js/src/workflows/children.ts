@@ -1,13 +1,12 @@
 // The children of a gather: sending the next round of them, and reading what has become of a round.
 import type { Attempt } from "../running/attempt.js";
-import type { Run } from "../sending/run.js";
-import type { Call } from "../sending/task.js";
-import { BatonError, GiveUp, OutcomeUnknown, Postpone } from "../values/errors.js";
+import { type Call, overLimitFor } from "../sending/task.js";
+import { BatonError, type ChildFailure, GiveUp, OutcomeUnknown, type Postpone } from "../values/errors.js";
 import { type Warn, warnOfLargeIntegers } from "../values/json.js";
 import { errorOf } from "../values/problems.js";
 import { hasEnded, type TaskInfo } from "../values/records.js";
-import { digestOf, fromStored, STORED_BYTES_MAX } from "../values/values.js";
-import { type Gather, outgrown } from "./steps.js";
+import { digestOf, fromStored } from "../values/values.js";
+import { type Client, outgrown, postponed } from "./rules.js";
 
 const PAUSE = 5;
 const ROUND = 1000;
@@ -19,20 +18,20 @@ const READS_AT_ONCE = 16;
 const REASONS_MAX = 100;
 const REASON_LENGTH_MAX = 500;
 
-/** What a job needs of its app, to send children and to read them. */
-export interface Client {
-  send(calls: Call[]): Promise<Run[]>;
-  outcome(id: string): Promise<TaskInfo>;
-  maxTasks(queue: string): Promise<number>;
-  readonly warn: Warn;
+/** `value` has the results so far, and `children` the ids of the round that is running. */
+export interface Gather {
+  name: string;
+  value: unknown[];
+  total: number;
+  reread?: boolean;
+  digest?: string;
+  children?: string[];
+  failed?: ChildFailure[];
 }
 
 type Outcome = { value?: unknown; reason?: string };
 
-export function postponed(parent: Attempt, gather: Gather, why: string): Postpone {
-  parent.log(`[baton: postponed, because the children of '${gather.name}' ${why}]`);
-  return new Postpone(PAUSE);
-}
+const delayed = (parent: Attempt, { name }: Gather, why: string): Postpone => postponed(parent, PAUSE, `the children of '${name}' ${why}`);
 
 /** The codes do not tell a full disk from a missing right, or an outage from a queue that may never have room. */
 function isOutage(error: BatonError): boolean {
@@ -41,7 +40,7 @@ function isOutage(error: BatonError): boolean {
 }
 
 /** The children start only if this attempt ends by suspending. After an error it must fail or be postponed, which discards them. */
-export async function sendRound(client: Client, parent: Attempt, gather: Gather, calls: readonly Call[]): Promise<void> {
+export async function sendRound(client: Client, parent: Attempt, gather: Gather, calls: readonly Call[], run = 0): Promise<void> {
   const round = calls.slice(gather.value.length, gather.value.length + ROUND);
   round.splice(await roomFor(client, parent, round));
   if (gather.digest || round.length < gather.total) {
@@ -53,14 +52,20 @@ export async function sendRound(client: Client, parent: Attempt, gather: Gather,
   }
   const asChild = { parent: { id: parent.claim.taskId, token: parent.claim.token }, withCompletion: true, awaited: true };
   // After a restore, a child may be sent again under another id. Its uid stays the same, unless the list now has other work there.
+  const ofRun = run > 0 ? [String(run)] : [];
   const uidOf = ({ name, input }: Call, index: number) =>
-    parent.claim.uid && { uid: digestOf([parent.claim.uid, gather.name, `${gather.value.length + index}`, name, JSON.stringify(input)]) };
-  const children = round.map((call, index) => ({ ...call, options: { ...call.options, ...asChild, ...uidOf(call, index) } }));
+    parent.claim.uid && {
+      uid: digestOf([parent.claim.uid, ...ofRun, gather.name, `${gather.value.length + index}`, name, JSON.stringify(input)]),
+    };
+  const children = round.map((call, index) => ({
+    ...call,
+    options: { ...call.options, ...asChild, ...overLimitFor(parent.claim, call.options), ...uidOf(call, index) },
+  }));
   try {
     gather.children = (await client.send(children)).map((run) => run.id);
   } catch (error) {
     if (parent.sends.postponesForMemory(error)) throw error;
-    if (error instanceof BatonError && isOutage(error)) throw postponed(parent, gather, `cannot be sent: ${error.message}`);
+    if (error instanceof BatonError && isOutage(error)) throw delayed(parent, gather, `cannot be sent: ${error.message}`);
     const final = error instanceof BatonError && ["invalid_argument", "too_large"].includes(error.code);
     throw final ? new GiveUp(`a child of the gather '${gather.name}' was refused: ${error.message}`) : error;
   }
@@ -78,17 +83,21 @@ async function roomFor(client: Client, parent: Attempt, calls: Call[]): Promise<
 }
 
 /** Adds the children's outcomes to the gather. Returns false, and changes nothing, if a child has not ended. */
-export async function readRound(client: Client, gather: Gather): Promise<boolean> {
+export async function readRound(client: Client, parent: Attempt, gather: Gather, bytesMax: number): Promise<boolean> {
   const { children = [] } = gather;
   const outcomes = new Map<string, Outcome>();
   let size = 0;
-  for (let start = 0; start < children.length; start += READS_AT_ONCE) {
-    for (const task of await Promise.all(children.slice(start, start + READS_AT_ONCE).map(client.outcome))) {
-      if (!hasEnded(task)) return false;
-      size += task.result?.length ?? 0;
-      if (size > STORED_BYTES_MAX) throw outgrown(gather.name, size);
-      outcomes.set(task.taskId, outcomeOf(task, client.warn));
+  try {
+    for (let start = 0; start < children.length; start += READS_AT_ONCE) {
+      for (const task of await Promise.all(children.slice(start, start + READS_AT_ONCE).map(client.outcome))) {
+        if (!hasEnded(task)) return false;
+        size += task.result?.length ?? 0;
+        if (size > bytesMax) throw outgrown(gather.name, size, bytesMax);
+        outcomes.set(task.taskId, outcomeOf(task, client.warn));
+      }
     }
+  } catch (error) {
+    throw error instanceof BatonError && error.retryable ? delayed(parent, gather, `cannot be read: ${error.message}`) : error;
   }
   for (const [id, { value = null, reason }] of outcomes) {
     if (reason !== undefined) addFailure(gather, gather.value.length, id, reason);
@@ -105,7 +114,7 @@ export async function rereadFailed(client: Client, parent: Attempt, gather: Gath
   delete gather.reread;
   for (const { index, id } of failed) {
     const task = await client.outcome(id);
-    if (!hasEnded(task)) throw postponed(parent, gather, "are running again");
+    if (!hasEnded(task)) throw delayed(parent, gather, "are running again");
     const { value = null, reason } = outcomeOf(task, client.warn);
     gather.value[index] = value;
     if (reason !== undefined) addFailure(gather, index, id, reason);

@@ -1,10 +1,10 @@
-// The errors of steps: what is saved of them, how a replay throws them again, and which of them a failed attempt forgets.
+// The errors of steps in an `app.task`: what is saved of them, how a replay throws them again, and which of them a failed attempt forgets.
 
-import { SendManyError } from "../sending/run.js";
-import * as own from "../values/errors.js";
+import { SendManyError } from "../../sending/run.js";
+import * as own from "../../values/errors.js";
+import { causesOf, raisedOf, TEXT_MAX } from "../rules.js";
 import type { Raised, Step, Steps } from "./steps.js";
 
-const TEXT_MAX = 500;
 /** The classes that a replay restores. Each comes before its base. */
 const CLASSES = Object.entries({
   TaskFailed: own.TaskFailed,
@@ -39,7 +39,7 @@ export class StepErrors {
   }
 
   add(step: Step, error: unknown): void {
-    const raised = describe(error);
+    const raised = { ...raisedOf(error), classes: CLASSES.filter(([, kind]) => error instanceof kind).map(([known]) => known) };
     this.#thrown.set(step.name, error);
     this.#recent.push({ ...step, end: Date.now(), error: `${raised.name}: ${raised.message}`.slice(0, TEXT_MAX), raised });
   }
@@ -68,12 +68,14 @@ export class StepErrors {
   /** Returns the steps whose errors have caused the handler's failure. */
   behind(failure: unknown): Set<string> {
     const ofSteps = new Set(this.#thrown.values());
-    const causes = new Set([failure]);
-    for (const error of causes) {
-      const { cause, errors } = Object(error);
-      if (!ofSteps.has(error)) for (const inner of [cause, errors].flat()) if (inner) causes.add(inner);
-    }
+    const causes = new Set(causesOf(failure, (error) => ofSteps.has(error)));
     return new Set([...this.#thrown.keys()].filter((name) => causes.has(this.#thrown.get(name))));
+  }
+
+  /** Returns the errors that this attempt's functions have thrown, and that are not part of the handler's failure. */
+  besides(failure: unknown): [step: string, error: unknown][] {
+    const names = this.behind(failure);
+    return [...this.#thrown].filter(([name]) => !names.has(name) && this.#versions.get(name) !== 0 && !this.#gathers.includes(name));
   }
 
   /** Lets the next attempt run those steps again, or read their failed children again. Returns whether that needs a save. */
@@ -93,16 +95,4 @@ export class StepErrors {
     }
     return needsSave;
   }
-}
-
-/** Most texts are left out, since they may hold a request with its secrets. */
-function describe(error: unknown): Raised {
-  const { name = "Error", message = typeof error === "object" ? "" : error, code } = Object(error);
-  const fields: Raised["fields"] = {};
-  for (const [field, value] of Object.entries({ ...Object(error), code })) {
-    if (typeof value === "boolean" || Number.isFinite(value)) fields[field] = value;
-    if (typeof value === "string" && ["code", "causeCode", "delay"].includes(field)) fields[field] = value.slice(0, TEXT_MAX);
-  }
-  const classes = CLASSES.filter(([, kind]) => error instanceof kind).map(([known]) => known);
-  return { name: String(name), message: String(message).slice(0, TEXT_MAX), classes, fields };
 }

@@ -1,9 +1,12 @@
-// The steps of a workflow as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces.
-import { BatonError, type ChildFailure, GiveUp } from "../values/errors.js";
-import { type Claim, hasSteps } from "../values/records.js";
-import { keepErrors, STORED_BYTES_MAX, toJson } from "../values/values.js";
+// The steps of an `app.task` as its checkpoint holds them. Each step is encoded once, and a save only joins the pieces.
+import { BatonError, type Raised as RaisedByStep } from "../../values/errors.js";
+import { type Claim, hasSteps } from "../../values/records.js";
+import { STORED_BYTES_MAX } from "../../values/values.js";
+import type { Gather as Children } from "../children.js";
+import type { Names } from "../names.js";
+import { checkKind, encodeResult, outgrown } from "../rules.js";
 
-export type Raised = { name: string; message: string; classes: string[]; fields: Record<string, unknown> };
+export type Raised = RaisedByStep & { classes: string[] };
 
 export interface Step {
   name: string;
@@ -18,21 +21,7 @@ export interface Step {
   retry?: boolean;
 }
 
-export interface Gather extends Step {
-  value: unknown[];
-  total: number;
-  reread?: boolean;
-  digest?: string;
-  children?: string[];
-  failed?: ChildFailure[];
-}
-
-const frame = (pieces: string[]) => `{"batonSteps":1,"steps":[${pieces.join(",")}]}`;
-
-export function outgrown(name: string, size: number): GiveUp {
-  const need = `the steps need at least ${size} bytes, and the limit is ${STORED_BYTES_MAX}`;
-  return new GiveUp(`the step '${name}' does not fit into the checkpoint: ${need}`);
-}
+export type Gather = Step & Children;
 
 export class Steps {
   /** The steps of earlier attempts, by name. */
@@ -43,12 +32,19 @@ export class Steps {
   #lastEarlier: string | undefined;
   readonly #toRetry = new Set<string>();
   #hasRecovered = false;
-  readonly #uses = new Map<string, number>();
-  #size = frame([]).length - 1; // Each step is counted with a comma, and the last has none.
+  readonly #names: Names;
+  /** The output of the handler's schema. */
+  readonly input: string | undefined;
+  #size: number;
 
-  constructor(claim: Claim) {
-    if (!hasSteps(claim)) return;
-    const { batonSteps, steps } = JSON.parse(claim.checkpoint as string) as { batonSteps: number; steps: Step[] };
+  constructor(claim: Claim, names: Names, newInput: string | undefined) {
+    type Saved = { batonSteps: number; steps: Step[]; input?: string };
+    const { batonSteps, steps, input }: Saved = hasSteps(claim)
+      ? JSON.parse(claim.checkpoint as string)
+      : { batonSteps: 1, steps: [], input: newInput };
+    this.#names = names;
+    this.input = input;
+    this.#size = Buffer.byteLength(this.#frame([])) - 1; // Each step is counted with a comma, and the last has none.
     if (batonSteps !== 1) throw new BatonError("unsupported_version", "the task's steps were saved by a newer version of this package");
     for (const step of steps) {
       if (step.retry) {
@@ -63,31 +59,20 @@ export class Steps {
 
   /** Numbers a repeated name, and returns the saved step of that name or a new one. */
   begin(name: string, kind: Step["kind"]): Step {
-    let unique = name;
-    while (this.#uses.has(unique)) {
-      const number = (this.#uses.get(name) as number) + 1;
-      this.#uses.set(name, number);
-      unique = `${name}#${number}`;
-    }
-    this.#uses.set(unique, 1);
+    const unique = this.#names.take(name, kind);
     if (!this.earlier.has(unique)) {
       const piece = this.#encoded.get(unique) ?? "";
       this.#encoded.delete(unique);
       this.#encoded.set(unique, piece); // This keeps the steps in the order of their start.
     }
     const step = this.earlier.get(unique) ?? { name: unique, kind, at: Date.now() };
-    if (step.kind !== kind) throw new GiveUp(`'${unique}' was saved as a ${step.kind}, and is now a ${kind}: give it another name`);
+    checkKind(unique, step.kind, kind);
     return step;
   }
 
   /** Returns the step as a later attempt will read it. Throws GiveUp, and changes nothing, if it cannot be stored. */
   put(step: Step): Step {
-    let piece: string;
-    try {
-      piece = toJson(step, `the result of the step '${step.name}'`, keepErrors);
-    } catch (error) {
-      throw new GiveUp((error as Error).message);
-    }
+    const piece = encodeResult(step.name, step);
     this.#store(step.name, piece);
     this.#hasRecovered ||= this.#toRetry.has(step.name) && !step.error;
     this.version++;
@@ -100,23 +85,27 @@ export class Steps {
 
   /** Tells whether a failed step has now succeeded, or the replay has reached the last step of the earlier attempts. */
   hasAdvanced(): boolean {
-    return this.#hasRecovered || this.#lastEarlier === undefined || this.#uses.has(this.#lastEarlier);
+    return this.#hasRecovered || this.#lastEarlier === undefined || this.#names.usesOf(this.#lastEarlier) > 0;
   }
 
   hasUnreachedRepeat(unique: string): boolean {
     const name = unique.replace(/#\d+$/, "");
-    return this.earlier.has(`${name}#${(this.#uses.get(name) ?? 0) + 1}`);
+    return this.earlier.has(`${name}#${this.#names.usesOf(name) + 1}`);
   }
 
   /** The fields of an operation that saves the steps. */
   toFields(): { checkpoint: string; sequence: number } {
-    return { checkpoint: frame([...this.#encoded.values()].filter(Boolean)), sequence: this.version };
+    return { checkpoint: this.#frame([...this.#encoded.values()].filter(Boolean)), sequence: this.version };
+  }
+
+  #frame(pieces: string[]): string {
+    return `{"batonSteps":1,"steps":[${pieces.join(",")}]${this.input === undefined ? "" : `,"input":${JSON.stringify(this.input)}`}}`;
   }
 
   #store(name: string, piece: string): void {
     const replaced = this.#encoded.get(name);
     const size = this.#size + Buffer.byteLength(piece) + (replaced ? -Buffer.byteLength(replaced) : ",".length);
-    if (size > STORED_BYTES_MAX) throw outgrown(name, size);
+    if (size > STORED_BYTES_MAX) throw outgrown(name, size, STORED_BYTES_MAX);
     this.#encoded.set(name, piece);
     this.#size = size;
   }

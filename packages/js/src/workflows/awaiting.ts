@@ -1,0 +1,108 @@
+// Tells whether a handler awaits one of its calls, and whether a call has lost a race.
+//
+// A call returns a subclass of Promise, for which even `await` calls `then`. But `Promise.race` and `Promise.any` tell their members
+// nothing, so both are wrapped. The wrappers differ from the originals only for a list with a call in it.
+import { currentContext } from "../running/context.js";
+
+/** Is told what a handler does with the promises of its calls. */
+export interface Observer<Subject> {
+  awaited(subject: Subject): void;
+  raced(race: Race<Subject>): void;
+  decided(race: Race<Subject>): void;
+}
+
+export interface Race<Subject> {
+  readonly subjects: Subject[];
+  /** A rejection decides a `Promise.race`, but not a `Promise.any`. */
+  readonly endsAtFailure: boolean;
+  /** How many of its other members are pending. Such a member is an async function, or something foreign such as a timer. */
+  others: number;
+}
+
+/** Who cares about a promise. Each `then` adds a branch, and a race cuts its branches off when it is decided. */
+export class Interest {
+  #branches: Interest[] = [];
+  #isCut = false;
+
+  get isUsed(): boolean {
+    return this.#branches.length > 0;
+  }
+
+  /** A promise that nobody has used yet is wanted too. */
+  get isWanted(): boolean {
+    return !this.#isCut && (!this.isUsed || this.#branches.some((branch) => branch.isWanted));
+  }
+
+  branch(): Interest {
+    const branch = new Interest();
+    this.#branches = [...this.#branches.filter((other) => !other.#isCut), branch];
+    return branch;
+  }
+
+  cut(): void {
+    this.#isCut = true;
+  }
+}
+
+type Watch<Subject> = { observer: Observer<Subject>; subject: Subject; interest: Interest };
+
+class Watched<Value> extends Promise<Value> {
+  declare watch: Watch<unknown>;
+
+  static override get [Symbol.species]() {
+    return Promise;
+  }
+
+  // biome-ignore lint/suspicious/noThenProperty: this is a promise.
+  override then<A, B>(...reactions: Parameters<typeof Promise.prototype.then<A, B>>): Promise<A | B> {
+    return watched(super.then(...reactions), this.use());
+  }
+
+  use(): Watch<unknown> {
+    const watch = { ...this.watch, interest: this.watch.interest.branch() };
+    watch.observer.awaited(watch.subject);
+    return watch;
+  }
+}
+
+const thenUnseen = (promise: Promise<unknown>, ...reactions: (undefined | (() => void))[]): Promise<unknown> =>
+  Reflect.apply(Promise.prototype.then, promise, reactions);
+
+export function watched<Value, Subject>(source: Promise<Value>, watch: Watch<Subject>): Promise<Value> {
+  const promise = Object.assign(new Watched<Value>((resolve, reject) => source.then(resolve, reject)), { watch });
+  void thenUnseen(promise, undefined, () => {}); // A rejection that nobody awaits would end the process.
+  return promise;
+}
+
+type Combinator = (this: unknown, members: Iterable<unknown>) => Promise<unknown>;
+
+function watchRace(list: unknown[], endsAtFailure: boolean, combine: (members: unknown[]) => Promise<unknown>): Promise<unknown> {
+  const watches = list.flatMap((member) => (member instanceof Watched ? [member.use()] : []));
+  const { observer } = watches[0] as Watch<unknown>;
+  const race = { subjects: watches.map(({ subject }) => subject), endsAtFailure, others: list.length - watches.length };
+  const members = list.map((member) => (member instanceof Watched ? thenUnseen(member) : Promise.resolve(member)));
+  const leave = () => void race.others--;
+  for (const [index, member] of members.entries()) if (!(list[index] instanceof Watched)) member.then(leave, leave);
+  observer.raced(race);
+  return combine(members).finally(() => {
+    for (const { interest } of watches) interest.cut();
+    observer.decided(race);
+  });
+}
+
+let isWatching = false;
+
+export function watchRaces(): void {
+  if (isWatching) return;
+  isWatching = true;
+  for (const name of ["race", "any"] as const) {
+    const original = Promise[name] as Combinator;
+    const wrapper: Combinator = function (members) {
+      if (!currentContext() || !(Symbol.iterator in Object(members))) return original.call(this, members);
+      const list = [...members];
+      const combine = (given: unknown[]) => original.call(this, given);
+      return list.some((member) => member instanceof Watched) ? watchRace(list, name === "race", combine) : combine(list);
+    };
+    Reflect.set(Promise, name, wrapper);
+  }
+}

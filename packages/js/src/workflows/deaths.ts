@@ -1,0 +1,49 @@
+// The failures that make a workflow dead, and which of them a redrive lets run again.
+
+import type { Attempt } from "../running/attempt.js";
+import { endingOfError } from "../running/endings.js";
+import { ChildFailed, StepFailed } from "../values/errors.js";
+import type { JournalRecord } from "../values/journal.js";
+import type { Ending, WorkflowView } from "../values/records.js";
+import type { Calls } from "./calls.js";
+import type { History } from "./history.js";
+
+const LATER_MAX = 10;
+
+/**
+ * Returns a record for each of the failures that have left the handler, and for each other one that nothing has followed.
+ * Otherwise a hundred parallel steps that have failed would need a hundred redrives.
+ */
+export function fatalRecords(history: History, calls: Calls, names: string[], redrives: number): JournalRecord[] {
+  const entries = [...history.entries];
+  const seen = [...calls.seen.values()];
+  return entries.flatMap(([name, { outcome }]) => {
+    if (outcome?.is !== "failed") return [];
+    // Whatever the handler has called after it saw this failure, or one beside it, may have undone the work before.
+    const seenAt = seen.find(({ at }) => at >= (calls.calledAt.get(name) ?? 0))?.at ?? Infinity;
+    const later: string[] = [];
+    for (const [other, { first }] of entries) {
+      if (first > outcome.position && (calls.calledAt.get(other) ?? Infinity) > seenAt && later.push(other) === LATER_MAX) break;
+    }
+    return later.length === 0 || names.includes(name) ? [{ name, is: "fatal" as const, redrives, later }] : [];
+  });
+}
+
+export function resetRecords({ fatal }: History, view: WorkflowView): JournalRecord[] {
+  const isReset = ({ redrives = 0, later = [] }: JournalRecord) => view.redrives > redrives && (later.length === 0 || view.forced);
+  return [...fatal.values()].filter(isReset).map(({ name }) => ({ name, is: "reset" }));
+}
+
+/** `failure` is the error of a step or wait that `thrown` is or has as a cause, and `fatal` is its record. */
+export function endingOfDeath(attempt: Attempt, thrown: unknown, failure: Error, fatal: JournalRecord, saved: string): Ending {
+  const { name, redrives, later = [] } = fatal;
+  const outer = thrown === failure ? undefined : endingOfError(thrown, attempt, () => "");
+  const { reason: wrapper = "", withheld = wrapper } = outer?.op === "fail" ? outer : {};
+  const names = later.map((other) => `'${other}'`).join(", ");
+  const refusal = `; the redrive has not repeated '${name}', because ${names} began after its failure: use \`baton task redrive --force\``;
+  const rest = (outside: string) => (outside && `; the handler threw ${outside}`) + (redrives && names ? refusal : "");
+  const isStep = failure instanceof StepFailed;
+  const prefix = failure instanceof ChildFailed ? "" : `step '${name}': `;
+  const what = !isStep || failure.errorName === "GiveUp" ? failure.message : `${failure.errorName}: ${failure.message}`;
+  return { op: "fail", dead: true, reason: prefix + what + rest(wrapper), withheld: prefix + (isStep ? saved : what) + rest(withheld) };
+}
