@@ -71,6 +71,16 @@ new App({ logger: console, mask: (text) => text.trim(), taskLogs: false }).onLas
   console.log(failed.uid, failed.input, error),
 );
 
+const flow = app.workflow("flow", { attempts: 3 }, async ({ round }: { round: number }, job) =>
+  round > 9 ? "done" : job.restart({ round: round + 1 }),
+);
+flow.send({ round: 1 }) satisfies Promise<Run<string>>;
+job.step("pay", ({ key, attempt, signal }) => [key, attempt, signal.aborted], { attempts: 5, timeout: "30s" });
+job.receive<number>("item", { timeout: "3d" }) satisfies Promise<number>;
+job.waitAny("any", { signals: ["yes", "no"] }).then(({ kind, name }) => kind === "timeout" || name.length);
+const raced = job.race({ near: async () => new Date(), far: ({ attempt }) => attempt });
+raced satisfies Promise<{ name: "near"; value: string } | { name: "far"; value: number }>;
+
 // @ts-expect-error: only a definition has a schedule.
 tidy.send({}, { cron: "@daily" });
 // @ts-expect-error: a wait may time out.
@@ -101,3 +111,4 @@ export type Running = [baton.Handler<object, unknown>, baton.Hook<Job, unknown>,
 export type Topics = [baton.Topic, baton.TopicEvent, baton.PublishOptions, baton.ReadOptions];
 export type Others = [baton.ScheduleOptions, baton.ScheduleChange, baton.WebhookHeaders, baton.Testing, DevCluster];
 export type Application = [baton.Logger, baton.Json<Date>];
+export type Workflows = [baton.Step, baton.StepOptions, baton.WaitAnyOptions, baton.Arrival, baton.Winner<{ a: 1 }>];

@@ -144,6 +144,16 @@ inBothWorlds("the waits of a workflow", (it) => {
     assert.notEqual(seen[0].key, seen[1].key);
   });
 
+  it("a receive that is never awaited leaves its message to the next run", async ({ start, result }) => {
+    const run = await start(async (job, { again }) => {
+      const item = job.receive("item", { timeout: 1 });
+      await job.step("a", Date.now);
+      return again ? item : job.restart({ again: true });
+    });
+    await run.message("item", 1);
+    assert.equal(await result(run), 1);
+  });
+
   it("a replay never publishes an older state", async ({ start, result, waitsAt, seen }) => {
     const run = await start(async (job) => {
       job.setState("old");

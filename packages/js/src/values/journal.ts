@@ -45,7 +45,7 @@ export interface JournalRecord {
   digest?: string;
   failed?: ChildFailure[];
   /** The results of failed children that a round has read again. */
-  reread?: { index: number; value: unknown }[];
+  mended?: [index: number, value: unknown][];
   /** How many states the handler had set. */
   count?: number;
   redrives?: number;

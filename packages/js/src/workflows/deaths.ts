@@ -11,21 +11,24 @@ import type { History } from "./history.js";
 const LATER_MAX = 10;
 
 /**
- * Returns a record for each of the failures that have left the handler, and for each other one that nothing has followed.
- * Otherwise a hundred parallel steps that have failed would need a hundred redrives.
+ * Returns a record for each of the failures that have left the handler, for those beside them, and for those that nothing has
+ * followed. Otherwise a hundred parallel steps that have failed would need a hundred redrives.
  */
 export function fatalRecords(history: History, calls: Calls, names: string[], redrives: number): JournalRecord[] {
   const entries = [...history.entries];
   const seen = [...calls.seen.values()];
+  // Whatever the handler has called after it saw a failure, or the first of those beside it, may have undone the work before.
+  const seenAtOf = (name: string) => seen.find(({ at }) => at >= (calls.calledAt.get(name) ?? Infinity))?.at ?? Infinity;
+  const leaving = new Set(names.map(seenAtOf));
   return entries.flatMap(([name, { outcome }]) => {
     if (outcome?.is !== "failed") return [];
-    // Whatever the handler has called after it saw this failure, or one beside it, may have undone the work before.
-    const seenAt = seen.find(({ at }) => at >= (calls.calledAt.get(name) ?? 0))?.at ?? Infinity;
+    const seenAt = seenAtOf(name);
+    const isExempt = (other: string) => seenAt < Infinity && (calls.calledAt.get(other) ?? Infinity) <= seenAt;
     const later: string[] = [];
     for (const [other, { first }] of entries) {
-      if (first > outcome.position && (calls.calledAt.get(other) ?? Infinity) > seenAt && later.push(other) === LATER_MAX) break;
+      if (first > outcome.position && !isExempt(other) && later.push(other) === LATER_MAX) break;
     }
-    return later.length === 0 || names.includes(name) ? [{ name, is: "fatal" as const, redrives, later }] : [];
+    return later.length === 0 || leaving.has(seenAt) ? [{ name, is: "fatal" as const, redrives, later }] : [];
   });
 }
 
@@ -40,7 +43,7 @@ export function endingOfDeath(attempt: Attempt, thrown: unknown, failure: Error,
   const outer = thrown === failure ? undefined : endingOfError(thrown, attempt, () => "");
   const { reason: wrapper = "", withheld = wrapper } = outer?.op === "fail" ? outer : {};
   const names = later.map((other) => `'${other}'`).join(", ");
-  const refusal = `; the redrive has not repeated '${name}', because ${names} began after its failure: use \`baton task redrive --force\``;
+  const refusal = `; a plain redrive does not repeat '${name}', because ${names} began after its failure: use \`baton dead redrive --force\``;
   const rest = (outside: string) => (outside && `; the handler threw ${outside}`) + (redrives && names ? refusal : "");
   const isStep = failure instanceof StepFailed;
   const prefix = failure instanceof ChildFailed ? "" : `step '${name}': `;

@@ -46,7 +46,7 @@ export function decide(situation: Situation): Decision {
   const clock = inbox.clock;
   const spared = new Set<Called>(targets.filter(isStep));
   const active = pending.filter((call) => !spared.has(call) && !runs.runs(call.name));
-  return endSomething(situation, active.filter(isWait), clock) ?? beginSomething(situation, active, clock);
+  return endSomething(situation, takers(active.filter(isWait)), clock) ?? beginSomething(situation, active, clock);
 }
 
 /** Once the handler has seen a failure, its steps may be a clean-up. */
@@ -61,6 +61,12 @@ export function dueOf(calls: Calls, call: Called): number | undefined {
 }
 
 export const listens = (call: Called) => isWait(call) && call.signals.length + call.messages.length > 0;
+
+/** A wait that is not awaited yet may never be, so it takes a message only to stay ahead of one that is. */
+function takers(waits: WaitCall[]): WaitCall[] {
+  const awaited = new Set(waits.flatMap((call) => (isAwaited(call) ? call.messages : [])));
+  return waits.filter(({ messages }) => messages.length === 0 || messages.some((name) => awaited.has(name)));
+}
 
 /** Saves what has happened first. A wait has a save to itself, because its outcome may make the other waits losers. */
 function endSomething({ calls, runs, inbox }: Situation, waits: WaitCall[], clock: number): Decision | undefined {
@@ -93,5 +99,5 @@ function beginSomething({ calls, runs, inbox, isStopping }: Situation, active: C
   if (steps.length === 0 && runs.isIdle && isBlocked) return { to: "suspend", calls: active, first };
   const waits = active.filter(isWait).filter((call) => !calls.entryOf(call)?.isOpen);
   if (steps.length + waits.length > 0) return { to: "begin", steps, waits };
-  return { to: "idle", until: Math.min(due(first), active.some(listens) && !runs.isIdle ? inbox.pollAt : Infinity) };
+  return { to: "idle", until: Math.min(due(first), takers(active.filter(isWait)).some(listens) && !runs.isIdle ? inbox.pollAt : Infinity) };
 }

@@ -21,7 +21,7 @@ export async function readGather(client: Client, attempt: Attempt, call: GatherC
   if (total === 0) return [{ name, is: "done", kind, total }];
   if (gather.reread) {
     await rereadFailed(client, attempt, gather);
-    round = { name, is: "round", value: [], failed: gather.failed, reread: failed.map(({ index }) => ({ index, value: value[index] })) };
+    round = { name, is: "round", value: [], failed: gather.failed, mended: failed.map(({ index }) => [index, value[index]]) };
   } else if (gather.children && (await readRound(client, attempt, gather, JOURNAL_BYTES_MAX))) {
     round = { name, is: "round", value: value.slice(valuesBefore), failed: gather.failed?.slice(failedBefore) };
   } else {

@@ -58,12 +58,12 @@ export class History {
   }
 }
 
-function gatherAfter(gather: Gather, { is, children, digest, value, failed = [], reread }: JournalRecord): Gather {
+function gatherAfter(gather: Gather, { is, children, digest, value, failed = [], mended }: JournalRecord): Gather {
   if (is === "begun") return { ...gather, children, digest };
   if (is === "reset") return { ...gather, reread: true };
   if (is !== "round") return gather;
   const results = gather.value.concat(value as unknown[]);
-  for (const child of reread ?? []) results[child.index] = child.value;
-  const failures = reread ? failed : [...(gather.failed ?? []), ...failed];
+  for (const [index, result] of mended ?? []) results[index] = result;
+  const failures = mended ? failed : [...(gather.failed ?? []), ...failed];
   return { ...gather, value: results, children: undefined, reread: false, failed: failures.length > 0 ? failures : undefined };
 }

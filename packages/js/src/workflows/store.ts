@@ -33,7 +33,7 @@ export class Store {
         continue;
       }
       if (!(read.reason instanceof BatonError && read.reason.code === "data_loss")) throw read.reason;
-      if (!view.forced) throw new GiveUp("a part of the saved steps is lost: `baton task redrive --force` runs all steps again");
+      if (!view.forced) throw new GiveUp("a part of the saved steps is lost: `baton dead redrive --force` runs all steps again");
       return new Store(attempt, { ...readJournal([]), header: readJournal(pieces).header }, view.news);
     }
     return new Store(attempt, readJournal(pieces), view.news);

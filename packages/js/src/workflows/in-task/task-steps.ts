@@ -9,7 +9,7 @@ import type { Call } from "../../sending/task.js";
 import { BatonError, ChildFailed, ClaimLost, type Duration, GiveUp, invalid, Postpone, Suspended } from "../../values/errors.js";
 import { describe, type Ending, type Wait } from "../../values/records.js";
 import { nextTurn, sleep } from "../../values/timers.js";
-import { checkOptions, STORED_BYTES_MAX, secondsLeft } from "../../values/values.js";
+import { checkOptions, isRecord, STORED_BYTES_MAX, secondsLeft } from "../../values/values.js";
 import { readRound, rereadFailed, sendRound } from "../children.js";
 import { Names } from "../names.js";
 import { type Step as Argument, type Client, checkAction, copyOfMail, HAND_OVER, type Rules, warnOfLateStep } from "../rules.js";
@@ -178,7 +178,7 @@ export class TaskSteps implements Rules {
 
   async #step(name: string, action: () => unknown, options: unknown): Promise<unknown> {
     checkAction(name, action);
-    if (options !== undefined) this.#stop({ error: onlyInWorkflow(`an option of the step '${name}'`) });
+    if (isRecord(options)) this.#stop({ error: onlyInWorkflow(`an option of the step '${name}'`) });
     if (this.#verdict && "step" in this.#verdict) warnOfLateStep(this.#attempt, name, this.#verdict.step.name);
     const step = this.#begin(name, "step");
     if (step.end === undefined && this.#attempt.host.isStopping?.()) this.#stop({ isStopping: true });
@@ -187,6 +187,9 @@ export class TaskSteps implements Rules {
       // Each step returns in a turn of its own, even in a replay, so that the next steps of two branches never look like one batch.
       return await this.#runStep(step, name, action).finally(nextTurn);
     } catch (error) {
+      if (!step.raised && action.length > 0 && error instanceof TypeError) {
+        this.#client.warn(`the function of the step '${name}' takes an argument, which only a step in an app.workflow gets`);
+      }
       // A passing shortage must not become the step's saved outcome, even if the handler catches it.
       if (!step.raised && this.#attempt.sends.postponesForMemory(error)) this.#stop({ error });
       if (!step.raised && !(error instanceof Suspended)) this.#errors.add(step, error);

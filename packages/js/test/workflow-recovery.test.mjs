@@ -1,0 +1,160 @@
+// An app.workflow whose worker is killed or stopped, whose step hangs, that is redriven, or that meets the wrong handler.
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { App, GiveUp } from "baton-client";
+import { newLogger, program, soon } from "./support.mjs";
+import { fail, range, until, withCluster } from "./worlds.mjs";
+
+withCluster("the recovery of a workflow", (it) => {
+  const workerOf = ({ t, url, queue }, method, handler) => {
+    const source = `import { App } from "baton-client";
+      const app = new App();
+      app.${method}("flow", { queue: "${queue}" }, (_, job) => (${handler})(job));
+      app.work({ lease: 3 });`;
+    const running = program(source, url);
+    running.catch(() => {});
+    t.after(() => running.child.kill("SIGKILL"));
+    return running;
+  };
+  const redrive = ({ request }, run, body = {}) => request("POST", `/tasks/${run.id}/redrive`, body);
+
+  it("a crash in a step is a failed attempt of that step", async (world) => {
+    const { app, queue, result, seen } = world;
+    const flow = app.workflow("flow", { queue, attempts: 1 }, (_, job) => {
+      const step = (name, attempts) => job.step(name, ({ attempt }) => seen.push([name, attempt]), { attempts });
+      return Promise.all([step("again", 2), step("once", 1)]).catch(({ step, errorName }) => [step, errorName]);
+    });
+    const run = await flow.send();
+    const crash = (job) => Promise.all(["again", "once"].map((name) => job.step(name, () => process.kill(process.pid, "SIGKILL"))));
+    await assert.rejects(workerOf(world, "workflow", crash), { signal: "SIGKILL" });
+    assert.deepEqual([await result(run), seen], [["once", "Interrupted"], [["again", 2]]]);
+  });
+
+  for (const method of ["workflow", "task"]) {
+    it(`SIGTERM hands an app.${method} over between two steps`, async (world) => {
+      const { app, queue, result, request } = world;
+      const row = async (job, stopsAt = 1) => {
+        const stop = () => new Promise((resolve) => process.once("SIGTERM", resolve).kill(process.pid));
+        const pids = [];
+        for (let index = 0; index < 5; index++) {
+          const action = async () => {
+            if (index === stopsAt) await stop();
+            return process.pid;
+          };
+          pids.push(await job.step("pid", action));
+        }
+        return pids;
+      };
+      await request("PATCH", `/queues/${queue}`, { onUncertain: "hold" });
+      const run = await app[method]("flow", { queue, maxTotalAttempts: 1 }, (_, job) => row(job, -1)).send();
+      const running = workerOf(world, method, row);
+      await once(running.child, "exit");
+      const { pid } = running.child;
+      assert.deepEqual(await result(run), [pid, pid, process.pid, process.pid, process.pid]);
+    });
+  }
+
+  it(
+    "a function that ignores its timeout ends the attempt, and uses none of the task's",
+    async ({ resultOf, logger }) => {
+      const action = ({ attempt }) => (attempt === 1 ? new Promise(() => {}) : attempt);
+      assert.equal(await resultOf((job) => job.step("hangs", action, { timeout: 0.05, attempts: 2 }), { attempts: 1 }), 2);
+      assert.match(logger.warnings.join(), /'hangs' .* ignores its timeout/);
+    },
+    { worker: { grace: 0.1 } },
+  );
+
+  it("a queue that holds uncertain tasks holds one whose step has timed out", async ({ start, work, result, request, queue, seen }) => {
+    await request("PATCH", `/queues/${queue}`, { onUncertain: "hold" });
+    const action = ({ attempt, signal }) => (seen.push(attempt) === 1 ? once(signal, "abort") : "paid");
+    const run = await start((job) => job.step("pay", action, { timeout: 0.05 }));
+    work();
+    await until(async () => (await run.info()).state === "held");
+    assert.deepEqual(seen, [1]);
+    await request("POST", `/tasks/${run.id}/resume`, {});
+    assert.equal(await result(run), "paid");
+  });
+
+  it("one redrive gives all failed steps fresh attempts and the same keys", async (world) => {
+    const { start, result, seen } = world;
+    const action = ({ key, attempt }) => assert(seen.push(`${key} ${attempt}`) > 3);
+    const run = await start((job) => Promise.all(range(3).map(() => job.step("mail", action))), { attempts: 1 });
+    await assert.rejects(result(run), { reason: /^step 'mail'/ });
+    await redrive(world, run);
+    await result(run);
+    assert.deepEqual(seen.slice(3), seen.slice(0, 3));
+  });
+
+  it("a redrive repeats no step after a refund, unless it is forced", async (world) => {
+    const { start, result, seen, note } = world;
+    const flaky = (job, name) => job.step(name, () => assert(seen.push(name) > 3));
+    const refund = (job) => (error) => job.step("refund", note("refund")).then(fail(error));
+    const run = await start((job) => Promise.all([flaky(job, "pack"), flaky(job, "ship")]).catch(refund(job)), { attempts: 1 });
+    await assert.rejects(result(run), { code: "task_failed" });
+    await redrive(world, run);
+    await assert.rejects(result(run), { reason: /'refund' began after its failure.*baton dead redrive --force/ });
+    assert.deepEqual(seen, ["pack", "ship", "refund"]);
+    await redrive(world, run, { force: true });
+    await result(run);
+    assert.deepEqual(seen.slice(3), ["pack", "ship"]);
+  });
+
+  it("a redrive waits again after a timeout, and reads failed children again", async (world) => {
+    const { app, queue, start, result, waitsAt, seen } = world;
+    const child = app.task("child", { queue }, ({ value }, job) => value ?? (seen.push(job.id) > 1 || Promise.reject(new GiveUp("no"))));
+    const run = await start(async (job) => [
+      await job.gather("all", [child.call({ value: 1 }), child.call()]),
+      await job.receive("item", { timeout: seen.length > 2 ? "1h" : 0.01 }),
+    ]);
+    await assert.rejects(result(run), { reason: /1 of 2 children of 'all' failed/ });
+    await redrive(world, app.run(seen[0]));
+    await app.run(seen[0]).wait(soon);
+    await redrive(world, run);
+    await assert.rejects(result(run), { reason: /no message has come for 'item'/ });
+    seen.push("patient");
+    await redrive(world, run);
+    await waitsAt(run, "item");
+    await run.message("item", 2);
+    assert.deepEqual(await result(run), [[1, true], 2]);
+  });
+
+  for (const [first, second] of [
+    ["task", "workflow"],
+    ["workflow", "task"],
+  ]) {
+    it(`what an app.${first} has begun is postponed by an app.${second}`, async ({ t, url, app, queue, work, logger, seen }) => {
+      const old = new App({ url, logger: newLogger() });
+      t.after(() => old.close());
+      const run = await old[first]("flow", { queue }, (_, job) => job.wait("go")).send();
+      const worker = old.work();
+      await until(async () => (await run.info()).waitsFor);
+      await worker.stop();
+      app[second]("flow", { queue }, () => seen.push("ran"));
+      await run.signal("go");
+      work();
+      await until(async () => logger.warnings.length > 0 && (await run.info()).state === "delayed");
+      assert.match(logger.warnings[0], new RegExp(`postponed by 30 s, because it was begun by an app.${first}`));
+      assert.deepEqual(seen, []);
+    });
+  }
+
+  for (const method of ["workflow", "task"]) {
+    it(`parents of an app.${method} that fill a limited queue do not block their children`, async ({ app, queue, request, result }) => {
+      await request("PATCH", `/queues/${queue}`, { maxTasks: 5 });
+      const child = app.task("child", { queue }, () => 1);
+      const parent = app[method]("parent", { queue, attempts: 1 }, (_, job) => job.gather("all", Array(3).fill(child.call())));
+      const runs = await parent.sendMany(Array(5).fill({}));
+      assert.deepEqual(await Promise.all(runs.map(result)), Array(5).fill([1, 1, 1]));
+    });
+  }
+
+  it("an agent's loop of 200 rounds with 50 kB each is saved and replayed", async ({ resultOf }) => {
+    const handler = async (job) => {
+      let length = 0;
+      for (const round of range(200)) length += (await job.step("think", () => String(round % 10).repeat(50_000))).length;
+      await job.sleep("nap", 0.5);
+      return length;
+    };
+    assert.equal(await resultOf(handler), 10_000_000);
+  });
+});
