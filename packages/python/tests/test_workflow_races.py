@@ -6,6 +6,7 @@ import threading
 import pytest
 
 from baton_client import StepFailed, current_job
+from baton_client.running.context import running_context
 from support import PATIENCE
 
 
@@ -198,3 +199,26 @@ def test_a_step_that_nobody_awaits_has_its_failure_logged(rig, caplog):
         rig.recorder.drain()
         run.wait()
         assert "'mail'" in caplog.text and "ZeroDivisionError: division by zero" in run.info()["logs"]
+
+
+@pytest.mark.parametrize("kind", ["task", "workflow"])
+def test_a_stopping_worker_lets_the_running_steps_of_a_task_group_finish(rig, kind):
+    async def slow():
+        rig.seen.append("slow")
+        await until(lambda: "stopping" in rig.seen)
+        for _ in range(500):
+            await asyncio.sleep(0)
+
+    def stop():
+        running_context.get().is_draining = True
+        rig.seen.append("stopping")
+
+    async def handler():
+        async with asyncio.TaskGroup() as group:
+            group.create_task(current_job().step_async("slow", slow))
+            await current_job().step_async("stop", stop)
+            await current_job().step_async("next", lambda: rig.seen.append(running_context.get().is_draining))
+
+    run = getattr(rig.app, kind)(handler).send()
+    rig.recorder.drain()
+    assert (run.status(), sorted(rig.seen, key=str)) == ("SUCCESS", [False, "slow", "stopping"])

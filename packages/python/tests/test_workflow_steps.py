@@ -279,3 +279,9 @@ def test_a_lost_piece_starts_over_only_if_the_operator_insists(rig):
         rig.recorder._replays_each_step = False
         rig.redrive(run, force=True)
     assert (run.result(), rig.seen) == (7, rig.seen[:1] * 2)
+
+
+def test_the_hook_for_the_last_failure_gets_the_error_and_may_spawn(rig, echo):
+    rig.app.on_last_failure(lambda job, error: rig.seen.append((error.step, bool(job.spawn(echo.call(1))))))
+    rig.dies(lambda job: job.step("pay", fail, attempts=1), "Declined")
+    assert rig.seen == [("pay", True)]

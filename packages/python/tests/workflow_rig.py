@@ -1,6 +1,6 @@
 """What the tests of `app.workflow` share. Each runs with a replay after every step, and without."""
 
-import asyncio
+import inspect
 
 import pytest
 
@@ -17,7 +17,7 @@ class Rig:
         async def in_loop(**arguments):
             return await handler(current_job(), **arguments)
 
-        function = in_loop if asyncio.iscoroutinefunction(handler) else lambda **arguments: handler(current_job(), **arguments)
+        function = in_loop if inspect.iscoroutinefunction(handler) else lambda **arguments: handler(current_job(), **arguments)
         return self.app.workflow(name=f"workflow {len(self.recorder.sent)}", **options)(function).send(**arguments or {})
 
     def run(self, handler, arguments=None, **options):

@@ -4,6 +4,7 @@ import dataclasses
 import json
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
+from contextvars import ContextVar
 from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
@@ -23,6 +24,9 @@ _SCALARS: dict[type, Reader] = {
     date: lambda text: datetime.fromisoformat(text) if len(text) > 10 else date.fromisoformat(text),
     timedelta: lambda value: timedelta(seconds=value)}
 _PLAIN: dict[object, Any] = {str: str, int: int, float: (int, float), bool: bool, NoneType: NoneType}
+_PYDANTIC_TIMES = {"FutureDatetime": datetime, "PastDatetime": datetime, "FutureDate": date, "PastDate": date}
+# While it is set, a record that its own validators refuse is built without them.
+is_trusted: ContextVar[bool] = ContextVar("baton_is_trusted", default=False)
 
 
 def reader(what: str, hint: Callable[[], Any]) -> Reader:
@@ -68,7 +72,7 @@ def _convert(value: Any, hint: Any, exact: bool) -> Any:
     if issubclass(kind, Enum):
         return _convert_member(value, kind)
     if hasattr(kind, "__get_pydantic_core_schema__"):  # A model, or one of pydantic's own types, such as AwareDatetime.
-        return import_module("pydantic").TypeAdapter(kind).validate_json(json.dumps(value), **model_options())
+        return _convert_model(value, kind, exact)
     if dataclasses.is_dataclass(kind) or hasattr(kind, "__required_keys__") or hasattr(kind, "_fields"):
         return _convert_record(value, hint, exact)
     if issubclass(kind, Mapping) and arguments:
@@ -127,6 +131,20 @@ def _convert_key(key: str, hint: Any) -> Any:
     return _convert(key, hint, False)
 
 
+def _convert_model(value: Any, kind: Any, exact: bool) -> Any:
+    try:
+        return import_module("pydantic").TypeAdapter(kind).validate_json(json.dumps(value), **model_options())
+    except ValueError:
+        if is_trusted.get() and kind.__name__ in _PYDANTIC_TIMES:
+            return _convert(value, _PYDANTIC_TIMES[kind.__name__], exact)
+        if not (is_trusted.get() and hasattr(kind, "model_fields") and isinstance(value, dict)):
+            raise
+        hints = {key: field.annotation for name, field in kind.model_fields.items() for key in (name, field.alias)}
+        if any(field.is_required() and not value.keys() & {name, field.alias} for name, field in kind.model_fields.items()):
+            raise
+        return kind.model_construct(**{name: _convert(item, hints.get(name, Any), exact) for name, item in value.items()})
+
+
 def _convert_record(value: Any, hint: Any, exact: bool) -> Any:
     """The record is a dataclass, a TypedDict or a NamedTuple."""
     kind = get_origin(hint) or hint
@@ -135,7 +153,12 @@ def _convert_record(value: Any, hint: Any, exact: bool) -> Any:
     if exact and (missing := getattr(kind, "__required_keys__", frozenset[str]()) - fields.keys()):
         raise TypeError(f"the key {min(missing)!r} is missing")
     later = {each.name for each in dataclasses.fields(kind) if not each.init} if dataclasses.is_dataclass(kind) else set()
-    record = kind(**{name: item for name, item in fields.items() if name not in later})
+    try:
+        record = kind(**{name: item for name, item in fields.items() if name not in later})
+    except Exception:
+        if not (is_trusted.get() and dataclasses.is_dataclass(kind) and fields.keys() == {each.name for each in dataclasses.fields(kind)}):
+            raise
+        record, later = object.__new__(kind), set(fields)
     for name in later & fields.keys():
         object.__setattr__(record, name, fields[name])
     return record

@@ -4,6 +4,7 @@ It has a thread of its own, so that it serves plain functions, threads and corou
 one thing at a time, and only while the handler is quiet. It holds the flow's lock except while it waits.
 """
 
+import asyncio
 import math
 import threading
 from collections.abc import Callable, Coroutine
@@ -51,7 +52,8 @@ class Driver:
         self._stopped: Future[None] | None = None
         self._own_thread, self._threads_before = threading.get_ident(), threading.active_count()
         self._has_threads, self._stirred_at = False, monotonic()
-        self._blocked_loop: Any = None
+        self._blocked_loop: asyncio.AbstractEventLoop | None = None
+        self._variables = copy_context()  # The first caller may be a thread that lacks those of the attempt.
 
     # These are for the handler's threads.
 
@@ -74,7 +76,7 @@ class Driver:
             if not self._stopped and (self._agenda.has_outcome() or self._agenda.is_open(caller.calls[0].name)):
                 self._stopped = Future()
                 self._stopped.set_running_or_notify_cancel()
-                threading.Thread(target=copy_context().run, args=[self._run, self._stopped], name="baton-workflow", daemon=True).start()
+                threading.Thread(target=self._variables.run, args=[self._run, self._stopped], name="baton-workflow", daemon=True).start()
             self._changed.notify()
 
     def leave(self, caller: Caller) -> None:

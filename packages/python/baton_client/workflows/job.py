@@ -35,7 +35,7 @@ from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
 from ..values import MIB, Duration, Object, check_name, digest_of, encode, logger, utf8
 from ..values.annotations import hint_of_function
 from ..values.reloading import Functions
-from ..values.typed import Reader, reader
+from ..values.typed import Reader, is_trusted, reader
 from .calls import step_options
 from .flow import EXCLUSIVE, Flow, step_suffix
 from .inbox import Arrival
@@ -79,7 +79,14 @@ class Job:
     @functools.cached_property
     def arguments(self) -> Object:
         """The arguments by name, as the handler gets them."""
-        return self._handler.bind(self._execution.claim)
+        claim, flow = self._execution.claim, self._execution.flow
+        try:
+            return self._handler.bind(claim)
+        except BatonError:
+            if not (flow.has_saved if isinstance(flow, Workflow) else claim.has_steps()):
+                raise
+        (trusting := copy_context()).run(is_trusted.set, True)  # They passed once, but a time that had to be in the future no longer is.
+        return trusting.run(self._handler.bind, claim)
 
     @property
     def lost(self) -> bool:
@@ -258,7 +265,7 @@ class Job:
         self._checkpoint = checkpoint
 
     def _spawn(self, waiter: Waiter, call: Call[R], with_completion: bool) -> Coroutine[Any, Any, Run[R]]:
-        if not isinstance(flow := self._execution.flow, Workflow):
+        if not isinstance(flow := self._execution.flow, Workflow) or self._execution.is_telling:
             return self._send_child(waiter, call, with_completion)
         if with_completion:
             raise invalid("an app.workflow cannot spawn with_completion, since it has many attempts: spawn the child as its last step")
@@ -276,7 +283,7 @@ class Job:
         in_step, flow, fields = step_suffix.get() is not None, self._execution.flow, {}
         if in_step and with_completion:
             raise invalid("a step cannot spawn with_completion: a later failure would discard the child, and the step would stay saved")
-        if flow and not in_step:
+        if flow and not (in_step or self._execution.is_telling):
             flow.check_active()
         if run := current_run.get():
             run.children += 1
@@ -300,6 +307,7 @@ class Application(Protocol):
 class Execution(Context):
     """Runs a handler once, and tells the application if that fails. An `app.task` gets a flow only if it uses steps."""
     flow: Flow | None = None
+    is_telling = False  # The hooks for the last failure are running, which may spawn although the steps are over.
     passed_on: tuple[type[BaseException], ...] = (KeyboardInterrupt, asyncio.CancelledError)  # These end the test that runs the task.
 
     def __init__(self, claim: Claim, reporter: Reporter, app: Application) -> None:
@@ -397,6 +405,7 @@ class Execution(Context):
         self.log_error(logging.ERROR, "is dead" if attempt is None else f"has failed in attempt {attempt}", reason, error)
 
     def call_last_failure_hooks(self, job: Job, error: BaseException) -> None:
+        self.is_telling = True
         for hook in self._app.last_failure_hooks:
             try:
                 self.call_hook(functools.partial(hook, job, error))

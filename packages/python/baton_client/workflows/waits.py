@@ -18,7 +18,7 @@ from .inbox import Arrival, Event, Inbox
 from .step_run import due_in
 from .store import Store
 
-LEAST_DELAY = 0.001
+_LEAST_DELAY = 0.001
 
 
 def no_effect(name: str) -> GiveUp:
@@ -123,5 +123,5 @@ class Waits:
                 self._records.append({"kind": "gather", "is": "begun",
                                       **{field: gather[field] for field in ("name", "total", "children", "digest") if field in gather}})
         if self._due < math.inf:
-            release["delay"] = max((self._due - self._inbox.now()) / 1000, LEAST_DELAY)
+            release["delay"] = max((self._due - self._inbox.now()) / 1000, _LEAST_DELAY)
         return await self._store.add_to(waiter, self._records, release)

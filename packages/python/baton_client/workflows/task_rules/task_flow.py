@@ -133,13 +133,14 @@ class TaskFlow(Flow):
             if "end" in step:
                 return step["value"]
             self.context.check_stop()
-            if self.context.is_draining and not self.context.has_provisional_children:
-                self.stop(Pause(UNSTARTED))
-            with inside_step(name, suffix):
-                return await self._run_step(waiter, step, function)
+            if not self.context.is_draining or self.context.has_provisional_children:
+                with inside_step(name, suffix):
+                    return await self._run_step(waiter, step, function)
         finally:
             with self.lock:
                 del self._running[name]
+        await self._await_steps(waiter)  # A TaskGroup would cancel them.
+        self.stop(Pause(UNSTARTED))
 
     async def _run_step(self, waiter: Waiter, step: Object, function: Callable[[], Any]) -> Any:
         try:
