@@ -293,7 +293,9 @@ class Recorder(Backend):
         return dict(task)
 
     async def outcome(self, waiter: Waiter, task_id: str) -> Object:
-        return self._rules.show(self._task(task_id)) if self._rules else self._task(task_id)
+        if self._rules:
+            return self._rules.show(self._task(task_id))
+        return self._task(task_id) | {"childrenOpen": sum(child["status"] not in ENDED for child in self._index["parent", task_id])}
 
     async def news(self, waiter: Waiter, task_id: str, cursor: str, deadline: float) -> tuple[Object, Object]:
         """The last progress stays in sight, as for a follower that was there in time."""

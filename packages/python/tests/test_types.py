@@ -44,6 +44,9 @@ app.task(cron="@daily", zone="Europe/Berlin", overlap="queue")
 app.task(every=5, missed="some")  # refused
 welcome.options(cron="@daily")  # refused
 resize.call("wide")  # refused
+assert_type(welcome.message("key", "name", None, start=welcome.call(7)), Run[str])
+assert_type(welcome.signal("key", "name"), bool)
+welcome.message("key", "name", start=count.call("a"))  # refused
 '''
 
 
