@@ -1,9 +1,11 @@
 // An app.workflow whose worker is killed or stopped, whose step hangs, that is redriven, or that meets the wrong handler.
 import assert from "node:assert/strict";
 import { once } from "node:events";
+import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
 import { App, GiveUp } from "baton-client";
 import { newLogger, program, soon } from "./support.mjs";
-import { fail, range, until, withCluster } from "./worlds.mjs";
+import { fail, newWorld, range, until, withCluster } from "./worlds.mjs";
 
 withCluster("the recovery of a workflow", (it) => {
   const workerOf = ({ t, url, queue }, method, handler) => {
@@ -17,6 +19,52 @@ withCluster("the recovery of a workflow", (it) => {
     return running;
   };
   const redrive = ({ request }, run, body = {}) => request("POST", `/tasks/${run.id}/redrive`, body);
+
+  /** A world whose answers pass through `edit`, which gets the path and the answer, and returns a status and a body. */
+  async function behindProxy({ t, url }, edit) {
+    const proxy = createServer(async (request, response) => {
+      const { method, headers, url: path } = request;
+      const sent = {
+        method,
+        body: (await text(request)) || undefined,
+        headers: { "baton-saved-steps": headers["baton-saved-steps"] ?? "" },
+      };
+      const answer = await fetch(url + path, sent).catch(() => new Response("", { status: 503 }));
+      const [status, body] = edit(path, answer.status, await answer.text());
+      response.writeHead(status, { "Content-Type": "application/json" }).end(body);
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    const world = newWorld(t, `http://127.0.0.1:${proxy.address().port}`);
+    t.after(() => proxy.close().closeAllConnections());
+    return world;
+  }
+
+  it("below feature level 8 it is postponed, and says why", async (direct) => {
+    const { start, work, logger, seen, note } = await behindProxy(direct, (_, status, body) => [
+      status,
+      body.replaceAll('"uid":', '"UID":'),
+    ]);
+    const run = await start(note("ran"));
+    work();
+    await until(async () => (await run.info()).state === "delayed");
+    assert.match(logger.warnings[0], /postponed by 30 s, because app.workflow needs feature level 8/);
+    assert.deepEqual(seen, []);
+  });
+
+  it("a lost piece makes it dead, and only a forced redrive starts over with the same keys", async (direct) => {
+    const lost = [
+      500,
+      JSON.stringify({ type: "about:blank", status: 500, code: "data_loss", detail: "the piece is lost", retryable: false }),
+    ];
+    const { start, result, seen } = await behindProxy(direct, (path, ...answer) => (path.includes("/checkpoint?") ? lost : answer));
+    const run = await start(async (job) => (await job.step("pay", ({ key }) => seen.push(key))) === 1 && job.sleep("nap", 0.5));
+    for (const force of [false, true]) {
+      await assert.rejects(result(run), { reason: /saved steps is lost/ });
+      await redrive(direct, run, { force });
+    }
+    await result(run);
+    assert.deepEqual(seen, [seen[0], seen[0]]);
+  });
 
   it("a crash in a step is a failed attempt of that step", async (world) => {
     const { app, queue, result, seen } = world;

@@ -17,12 +17,18 @@ export function tolerated<Thrown extends Error>(error: Thrown): Thrown {
     };
     process.emit = installed.filter as typeof emit;
     (globalThis as WebEvents).addEventListener?.("unhandledrejection", (event) => isHarmless(event.reason) && event.preventDefault()); // Deno
+    if (process.versions.bun) process.off("unhandledRejection", endBunUnlessHarmless).on("unhandledRejection", endBunUnlessHarmless);
   }
   harmless.add(error);
   return error;
 }
 
 const isHarmless = (error: unknown) => error instanceof Suspended || harmless.has(Object(error));
+
+/** Bun does not call `process.emit`, so this listener does what Bun would do without one. */
+function endBunUnlessHarmless(error: unknown): void {
+  if (!isHarmless(error) && process.listenerCount("unhandledRejection") === 1) throw error;
+}
 
 function isHarmlessEvent([event, subject, detail]: unknown[]): boolean {
   if (event === "rejectionHandled") return ignored.has(subject as object);
