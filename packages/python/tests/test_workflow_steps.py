@@ -154,6 +154,20 @@ def test_one_redrive_repeats_all_parallel_failures(rig):
     assert run.result() == ["a", "b", "c"]
 
 
+def test_one_forced_redrive_repeats_all_parallel_failures_before_a_refund(rig):
+    async def handler(job):
+        try:
+            return await asyncio.gather(*(job.step_async(name, mock_of(name), attempts=1) for name in "ab"))
+        except StepFailed:
+            await job.step_async("refund", int)
+            raise
+
+    mock_of = functools.cache(lambda name: mock.Mock(side_effect=[OSError(), name]))
+    run = rig.dies(handler, "'a' has failed")
+    rig.redrive(run, force=True)
+    assert run.result() == ["a", "b"]
+
+
 def test_a_refund_for_one_failure_also_keeps_a_redrive_from_repeating_the_failure_beside_it(rig):
     async def handler(job):
         first, ship = [asyncio.create_task(job.step_async(name, lambda: [rig.seen.append("ran"), fail()], attempts=1)) for name in "ab"]

@@ -4,6 +4,7 @@ A caller is open while it waits and none of its calls has an outcome. It is then
 stopped waiting is neither, and so blocks nothing.
 """
 
+from bisect import bisect_left
 from collections.abc import Iterator
 from heapq import heappop, heappush
 from typing import TypeVar
@@ -138,9 +139,13 @@ class Agenda:
         """The steps that the handler has called after its last outcome, and that have yet to begin."""
         return [call.name for caller, call in self.open(StepCall) if caller.made_at == self.deliveries and not self.has_run(call.name)]
 
+    def first_setback(self, name: str) -> int:
+        """Which delivery was the first failure or cancel since this call. The failures of parallel calls have the same."""
+        index = bisect_left(self._setbacks, self.called_at[name])
+        return self._setbacks[index] if index < len(self._setbacks) else self.deliveries
+
     def begun_after(self, failed: str) -> Iterator[str]:
         """Yields the names, from the last to the first, that have begun since the handler saw this failure, or another one beside it."""
-        position = self._history.entries[failed].position
-        seen_at = next((each for each in self._setbacks if each >= self.called_at[failed]), self.deliveries)
+        position, seen_at = self._history.entries[failed].position, self.first_setback(failed)
         return (name for name, entry in reversed(self._history.entries.items())
                 if (self.called_at[name] > seen_at if name in self.called_at else entry.began > position))

@@ -25,7 +25,7 @@ async def read_pieces(waiter: Waiter, context: Context, inbox: Inbox) -> list[by
         if error.code != "data_loss":
             raise
         if not inbox.answer.get("forced"):
-            raise GiveUp("a part of the saved steps is lost. To run all steps again, use `baton task redrive --force`") from None
+            raise GiveUp("a part of the saved steps is lost. To run all steps again, use `baton dead redrive --force`") from None
         context.log("[baton: a part of the saved steps is lost, so the workflow starts over]")
         return [b"".join(pieces[0].partition(b"\n")[:2]) + b"["] if pieces else []  # An unfinished line has its piece written again.
     return pieces
@@ -42,6 +42,7 @@ class Store:
         self.run, self.arguments, self.first_news, records = journal.parse(b"".join([*self._pieces, self._to_repeat]))
         self.history = History(records)
         self._state: Object = {}  # The handler's latest record of it.
+        self._line = b""  # That of the last save.
         self._sequence = 0
         self._failure: Exception | None = None
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 import logging
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, NoReturn
@@ -73,8 +72,7 @@ class Workflow(Flow):
         self.arguments = store.arguments  # Those of the last restart.
         self.has_saved = bool(self._entries)
         self._raised: dict[str, BaseException] = {}  # The failures that the handler has seen.
-        self._states = itertools.count()
-        self._states_at = 0
+        self._seen = [0, 0]  # At the last set_state(): the position of the last outcome, and the number of calls since it.
 
     def key(self, name: str) -> str:
         return digest_of([self.context.claim.uid, str(self._store.run), name])
@@ -120,9 +118,9 @@ class Workflow(Flow):
         encoded = encode(value, "the state", MIB)
         with self.lock:
             self.check_active()
-            if self._states_at != self._agenda.seen_position:
-                self._states, self._states_at = itertools.count(), self._agenda.seen_position
-            self._store.set_state(encoded, [self._states_at, next(self._states)])
+            position = self._agenda.seen_position
+            self._seen = [position, self._seen[1] + 1 if position == self._seen[0] else 1]
+            self._store.set_state(encoded, self._seen)
 
     def restart(self, arguments: Object) -> NoReturn:
         with self.lock:
@@ -240,13 +238,14 @@ class Workflow(Flow):
     async def _die(self, waiter: Waiter, fatal: list[str]) -> None:
         """A redrive also repeats the failures beside these, or else each of them would need a redrive of its own."""
         agenda, redrives = self._agenda, self._inbox.answer["redrives"]
-        later = {name: list(agenda.begun_after(name))[::-1][:_LATER_MAX] for name in fatal}
-        later |= {name: [] for name, entry in self._entries.items()
-                  if _outcome(entry).get("is") == "failed" and name in agenda.called_at and not any(agenda.begun_after(name))}
+        setbacks = set(map(agenda.first_setback, fatal))
+        failed = [name for name, entry in self._entries.items() if _outcome(entry).get("is") == "failed" and name in agenda.called_at]
+        later = {name: list(agenda.begun_after(name))[::-1][:_LATER_MAX] for name in failed
+                 if agenda.first_setback(name) in setbacks or not any(agenda.begun_after(name))}
         reason = str(self._raised[fatal[-1]])
         if redrives and later[fatal[-1]]:
             reason += (f". A redrive does not repeat it, because {', '.join(map(repr, later[fatal[-1]]))} began after that failure. "
-                       "To repeat it anyway, use `baton task redrive --force`")
+                       "To repeat it anyway, use `baton dead redrive --force`")
         await self._store.save(waiter, [{"name": name, "is": "fatal", "redrives": redrives, "later": later[name]} for name in later])
         self.death = {"op": "fail", "reason": masked(reason)[:4096], "dead": True}
 
