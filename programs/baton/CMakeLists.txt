@@ -21,6 +21,7 @@ add_library(baton_commands_hot STATIC
   produce/produce_run.cc
   produce/result_waiter.cc
   produce/task_source.cc
+  task/journal.cc
   topic/publish_run.cc
   topic/topic_printer.cc
   produce/task_option_text.cc)
@@ -74,6 +75,7 @@ add_library(baton_commands STATIC
   task/task_migrate.cc
   task/task_retry.cc
   task/task_signal.cc
+  task/workflow_show.cc
   topic/topic.cc
   topic/topic_loss.cc
   topic/topic_publish.cc

@@ -26,6 +26,7 @@ void put_if(Json& object, const char* key, const T& value) {
 // Returns what a suspended task waits for.
 std::string wait_text(const client::TaskInfo& task) {
   if (task.waits_for_children) return "children";
+  if (task.checkpoint_pieces > 0 && task.waits_for_signal.empty()) return "step";
   return task.waits_for_signal.empty() ? "time" : "signal";
 }
 
@@ -59,6 +60,9 @@ void put_more(Json& json, const client::TaskInfo& task) {
   put_if(json, "has_steps", task.has_steps);
   if (task.suspended) json["waits_for"] = wait_text(task);
   put_if(json, "waits_for_signal", task.waits_for_signal);
+  put_if(json, "waits_at", task.waits_at);
+  put_if(json, "cancel_requested", task.cancel_requested);
+  put_if(json, "unread_messages", task.unread_messages);
   put_signals(json, task.signals);
   put_task(json, "replaced_by", task.replaced_by);
   put_task(json, "newer_task", task.newer_task);

@@ -119,9 +119,11 @@ void add_listed_action(Program& program, CLI::App& noun, const Program::CommandS
   command.add_option("--limit", options->limit, "at most this many tasks in total")
       ->check(at_least_one());
   if (action.action == TaskAction::kRedrive) {
-    command.add_flag(
-        "--force", options->force,
-        "also redrive tasks that a newer task with the same --latest key has overtaken");
+    command.add_flag("--force", options->force,
+                     "also redrive tasks that a newer task with the same --latest key has "
+                     "overtaken; let a workflow "
+                     "repeat its failed step although later steps have begun, or start over if its "
+                     "steps are lost");
   }
   options->bulk.add_to(command);
 }

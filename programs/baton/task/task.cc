@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -21,6 +22,7 @@
 #include "programs/baton/task/task_history.h"
 #include "programs/baton/task/task_logs.h"
 #include "programs/baton/task/task_migrate.h"
+#include "programs/baton/task/workflow_show.h"
 
 namespace baton::commands {
 namespace {
@@ -40,18 +42,18 @@ TaskId task_id(const std::string& text) {
 
 // The managers that have the headers and the result may be down. The rest is shown all the same.
 void show_with_headers(Query& query, const client::TaskInfo& task, Json json) {
-  if (!task.payload_kept) return query.print_and_finish(json);
+  if (!task.payload_kept) return show_with_workflow(query, task, std::move(json));
   const Duration patience = std::min<Duration>(query.timeout(), std::chrono::seconds(1));
   query.admin().task_content(
       task.task, 1, patience,
-      [&query, json = std::move(json)](const Result<client::TaskContent>& content) mutable {
+      [&query, task, json = std::move(json)](const Result<client::TaskContent>& content) mutable {
         const std::string headers = content.ok() ? content.value().headers : "";
         if (const auto message = amqp::message_json(headers)) {
           json["amqp"] = Json::parse(*message, nullptr, false);
         } else if (!headers.empty()) {
           put_bytes(json, "headers", headers);
         }
-        query.print_and_finish(json);
+        show_with_workflow(query, task, std::move(json));
       });
 }
 
@@ -134,13 +136,26 @@ int print_payload(CommonOptions common, TaskId task) {
   });
 }
 
+void print_saved(Query& query, TaskId task, const Result<std::string>& saved) {
+  if (!saved.ok()) return query.fail(saved.status());
+  print_bytes(query, saved.value(), Json{{"id", to_string(task)}}, "checkpoint");
+}
+
+// `first` is the whole checkpoint, unless that is saved in pieces.
+void print_all_pieces(Query& query, TaskId task, const Result<std::string>& first) {
+  if (!first.ok()) return query.fail(first.status());
+  query.admin().task(
+      task, query.timeout(), [&query, task, first](const Result<client::TaskInfo>& info) {
+        if (!info.ok()) return query.fail(info.status());
+        if (info.value().checkpoint_pieces == 0) return print_saved(query, task, first);
+        read_pieces(query, info.value(), std::bind_front(print_saved, std::ref(query), task));
+      });
+}
+
 int print_checkpoint(CommonOptions common, TaskId task) {
   return run_query(std::move(common), [&](Query& query) {
-    query.admin().task_checkpoint(
-        task, query.timeout(), [&query, task](const Result<std::string>& saved) {
-          if (!saved.ok()) return query.fail(saved.status());
-          print_bytes(query, saved.value(), Json{{"id", to_string(task)}}, "checkpoint");
-        });
+    query.admin().task_checkpoint(task, query.timeout(),
+                                  std::bind_front(print_all_pieces, std::ref(query), task));
   });
 }
 
@@ -333,8 +348,8 @@ void add_task(Program& program) {
   add_one(
       program, noun,
       {.name = "show",
-       .summary = "Show what is known about a task. For a finished task that is no longer kept, "
-                  "show only how it ended.",
+       .summary = "Show what is known about a task, and a workflow's steps and unread messages.\n"
+                  "For a finished task that is no longer kept, show only how it ended.",
        .examples = "  baton task show 17592186044417\n"
                    "  baton task show 17592186044417 -o json"},
       show);
@@ -354,12 +369,15 @@ void add_task(Program& program) {
            .summary = "Print a task's payload, byte for byte, if it is still kept.",
            .examples = "  baton task payload 17592186044417 | less"},
           print_payload);
-  add_one(program, noun,
-          {.name = "checkpoint",
-           .summary =
-               "Print a task's checkpoint, byte for byte. That of a workflow has its saved steps.",
-           .examples = "  baton task checkpoint 17592186044417 | jq .steps"},
-          print_checkpoint);
+  add_one(
+      program, noun,
+      {.name = "checkpoint",
+       .summary =
+           "Print a task's checkpoint, byte for byte. That of a workflow has its saved steps.",
+       .examples =
+           "  baton task checkpoint 17592186044417 > checkpoint\n"
+           "  baton task checkpoint 17592186044417 | jq -c 'arrays[] | select(.is == \"done\")'"},
+      print_checkpoint);
   add_task_history(program, noun);
   add_task_logs(program, noun);
   add_wait(program, noun);
@@ -367,6 +385,7 @@ void add_task(Program& program) {
   add_task_actions(program, noun);
   add_task_retry(program, noun);
   add_task_signal(program, noun);
+  add_task_message(program, noun);
   add_task_migrate(program, noun);
 }
 

@@ -1,6 +1,7 @@
 #include "programs/baton/task/task_actions.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -13,6 +14,7 @@
 #include "programs/baton/kit/confirm.h"
 #include "programs/baton/task/bulk.h"
 #include "programs/baton/task/listed_actions.h"
+#include "programs/baton/task/workflow_show.h"
 
 namespace baton::commands {
 namespace {
@@ -82,6 +84,35 @@ class WithoutSuspended final : public TaskIds {
   Status broken_;
 };
 
+// Supplies one id. Before it reports the end, and so after the action, it warns of unread messages.
+class WithUnreadWarning final : public TaskIds {
+ public:
+  WithUnreadWarning(Query& query, TaskId task) : query_(query), task_(task) {}
+
+  void next(std::size_t /*max*/, Done done) override {
+    if (!std::exchange(supplied_, true))
+      return query_.loop().post([this, done = std::move(done)] { done(std::vector{task_}); });
+    query_.admin().task(task_, std::min<Duration>(query_.timeout(), std::chrono::seconds(1)),
+                        [done = std::move(done)](const Result<client::TaskInfo>& info) {
+                          if (info.ok()) warn_of_unread_messages(info.value());
+                          done(std::vector<TaskId>());
+                        });
+  }
+
+ private:
+  Query& query_;
+  const TaskId task_;
+  bool supplied_ = false;
+};
+
+std::unique_ptr<TaskIds> ids_to_act_on(Query& query, TaskAction action,
+                                       const ActionOptions& options) {
+  // For many tasks, the warning would need a request for each.
+  if (action != TaskAction::kCancel || names_many(options.ids) || options.flags.dry_run)
+    return make_named_ids(query.loop(), options.ids);
+  return std::make_unique<WithUnreadWarning>(query, parse_task_id(options.ids.front()).value());
+}
+
 int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& options) {
   const bool ask = names_many(options.ids) && !options.flags.dry_run;
   const std::string question = spec.verb + " all of these tasks?";
@@ -92,7 +123,7 @@ int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& optio
     plan.done = spec.done;
     plan.reason = options.reason;
     plan.dry_run = options.flags.dry_run;
-    std::unique_ptr<TaskIds> ids = make_named_ids(query.loop(), options.ids);
+    std::unique_ptr<TaskIds> ids = ids_to_act_on(query, spec.action, options);
     if (spec.action != TaskAction::kRunNow || !names_many(options.ids))
       return query.own(std::make_unique<BulkAction>(query, plan, std::move(ids))).start();
     auto owned_filter = std::make_unique<WithoutSuspended>(query, std::move(ids));
@@ -120,10 +151,11 @@ void add_action(Program& program, CLI::App& noun, const ActionSpec& spec) {
   command.add_option("ID", options->ids, "the tasks; - reads ids from standard input")
       ->required()
       ->check(check_id_word);
-  may_be_empty(command.add_option("--reason", options->reason,
-                                  spec.action == TaskAction::kRunNow
-                                      ? "the reason, shown by `task history`"
-                                      : "the reason, shown by `task show`"))
+  may_be_empty(command.add_option(
+                   "--reason", options->reason,
+                   spec.action == TaskAction::kRunNow || spec.action == TaskAction::kRequestCancel
+                       ? "the reason, shown by `task history`"
+                       : "the reason, shown by `task show`"))
       ->check([](const std::string& text) {
         return text.size() <= kReasonBytesMax ? "" : "at most 1,024 bytes";
       });
@@ -138,6 +170,12 @@ void add_task_actions(Program& program, CLI::App& noun) {
               "Cancel waiting or running tasks. The consumer of a running task is told to stop.",
               "  baton task cancel 17592186044417\n"
               "  baton task ls -q mail --all -o jsonl | jq -r .id | baton task cancel - --yes\n"});
+  add_action(program, noun,
+             {TaskAction::kRequestCancel, "request-cancel", "asked to cancel",
+              "Ask workflows to clean up and then end as cancelled. Steps that have begun finish "
+              "first.\n"
+              "Only the handler of an `app.workflow` sees the request; other tasks go on.",
+              "  baton task request-cancel 17592186044417\n"});
   add_action(
       program, noun,
       {TaskAction::kResume, "resume", "resumed",

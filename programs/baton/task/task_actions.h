@@ -1,5 +1,5 @@
-// The verbs of `baton task` that change tasks: cancel, resume, complete, kill, run-now, discard, retry
-// and signal.
+// The verbs of `baton task` that change tasks: cancel, request-cancel, resume, complete, kill, run-now,
+// discard, retry, signal and message.
 #pragma once
 
 #include "programs/baton/kit/program.h"
@@ -9,5 +9,6 @@ namespace baton::commands {
 void add_task_actions(Program& program, CLI::App& noun);
 void add_task_retry(Program& program, CLI::App& noun);
 void add_task_signal(Program& program, CLI::App& noun);
+void add_task_message(Program& program, CLI::App& noun);
 
 }  // namespace baton::commands

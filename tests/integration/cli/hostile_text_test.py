@@ -11,6 +11,7 @@ from tests.harness.agent_process import AgentProcess
 from tests.harness.cluster import Cluster
 from tests.harness.daemon import Daemon
 from tests.harness.paths import BIN
+from tests.harness.rest import new_claim, operate
 from tests.harness.waiting import await_condition
 from tests.harness.watched import Watched, check_log
 from tests.integration.shell.command_tree import Command
@@ -88,6 +89,7 @@ def test_every_verb_prints_text(cluster):
             "task wait": [dead], "task ls": ["-q", "r"], "task result": [BYTES], "task payload": [BYTES],
             "task migrate": [claimed], "dead ls": ["-q", "r"], "dead show": [dead], "events": ["--logs"],
             "dead reasons": ["-q", "r"], "task checkpoint": [BYTES], "task signal": [claimed, "\u202eFORGED", json.dumps(TEXT)],
+            "task message": [claimed, "\u202eFORGED", json.dumps(TEXT)],
             "queue set": ["q", "--keep", BYTES], "queue pause": ["q", "--until", BYTES], "queue resume": ["q", BYTES],
             "manager remove": ["x", BYTES], "archive": [BYTES], "dev": ["--http", BYTES], "bench": [BYTES],
             "center add": ["c2", BYTES], "center set": ["--replicas", BYTES], "shard recover": ["1", BYTES],
@@ -117,7 +119,7 @@ def test_every_verb_prints_text(cluster):
             "topic show": ["t"], "topic ls": [], "topic delete": ["t", TEXT], "topic unsubscribe": ["t", "-q", BYTES],
             "topic remove": [BYTES], "exchange ls": [], "exchange show": [BYTES], "check ready": ["--exclude", BYTES],
             "check live": ["--http", BYTES], "exchange remove": [BYTES], "exchange import": [BYTES],
-            "backup release": [], "backup accept-size": []}
+            "backup release": [], "backup accept-size": [], "task request-cancel": [claimed, "--reason", BYTES]}
         verbs = {" ".join(verb.words[1:]) for verb in Command(BIN / "baton", ["baton"]).all() if not verb.verbs}
         assert verbs | {"agent"} == shows.keys() | others.keys(), verbs ^ (shows.keys() | others.keys())
         for verb, words in (shows | others).items():
@@ -131,6 +133,20 @@ def test_every_verb_prints_text(cluster):
     judge("the agent's log", agent.log.read_bytes())
     for daemon in cluster.daemons():
         judge(f"the log of {daemon.name}", daemon.log.read_bytes(), shown=False)
+    nothing_was_harmed()
+
+
+def test_the_steps_and_messages_of_a_workflow_print_text(cluster):
+    claim = new_claim(cluster.managers[0], "flows")
+    records = [{"name": TEXT, "kind": "step", "is": "begun"}, {"name": "odd", "kind": TEXT, "is": "failed", "error": TEXT},
+               {"is": "state", "value": {TEXT: TEXT * 100}}]
+    assert operate(cluster.managers[0], claim, "checkpoint", keep=0, checkpoint=f'{{"batonSteps":2}}\n{json.dumps(records)}\n') == 200
+    for value in (TEXT, "x" + "é" * 1000):
+        run(cluster, "task", "message", claim["taskId"], "\u202eFORGED", json.dumps(value, ensure_ascii=False))
+        run(cluster, "task", "signal", claim["taskId"], "\u202eFORGED", json.dumps(value[:50]))
+    run(cluster, "task", "message", "-q", "flows", TEXT, "name")
+    for output in ("table", "json"):
+        run(cluster, "task", "show", claim["taskId"], "-o", output)
     nothing_was_harmed()
 
 

@@ -77,6 +77,8 @@ def try_tasks(operator: Operator, tasks: dict[str, str]) -> None:
     baton(f"task result {tasks['done']}", "the result")
     baton(f"task checkpoint {tasks['done']}", "the steps")
     baton(f"task signal {tasks['delayed']} approved", "delayed")
+    baton(f"task message {tasks['delayed']} address", "delayed")
+    baton(f"task request-cancel {tasks['delayed']}", "asked to cancel")
     baton(f"task wait {tasks['done']}", "the result")
     baton(f"task history {tasks['done']}", "granted")
     baton("events -q done --from 1h", tasks["done"])
