@@ -146,11 +146,26 @@ function inBulk(action: Action, tasks: Task[]): { ids: string[]; skipped: string
   return { ids, skipped: ids.length < tasks.length ? say(tasks.length - ids.length) : "" };
 }
 
-function forceRedrive({ taskId }: Task): Promise<boolean> {
-  const { task, actions } = words();
-  return askAndDo(task.runAnyway, task.runAnywayMeans, actions.redrive.label, async () => {
-    await api.forceRedrive(taskId);
+/** A workflow that a plain redrive cannot bring back says so only in its reason, which the packages write. */
+export const asksForForce = ({ state, reason = "", checkpointPieces }: Task) =>
+  state === "dead" && Boolean(checkpointPieces) && reason.includes("redrive --force");
+
+/** The one flag overrides both refusals, so the question names each that applies. */
+export function forceRedrive(dead: Task): Promise<boolean> {
+  const { task, actions, workflow } = words();
+  const repeats = asksForForce(dead);
+  const text = [repeats && workflow.forceMeans, dead.overtaken && task.runAnywayMeans].filter(Boolean).join(" ");
+  return askAndDo(repeats ? workflow.askForce : task.runAnyway, text, actions.redrive.label, async () => {
+    await api.forceRedrive(dead.taskId);
     return actions.redrive.did(1);
+  });
+}
+
+export function requestCancel({ taskId }: Task): Promise<boolean> {
+  const { workflow } = words();
+  return askAndDo(workflow.askCancel, workflow.requestCancelMeans, workflow.requestCancel, async () => {
+    await api.requestCancel(taskId);
+    return workflow.cancelWasRequested;
   });
 }
 
@@ -161,8 +176,11 @@ export function actOnChosen(action: Action, tasks: Task[]): Promise<boolean> {
     const { ids, skipped } = tasks.length > 1 ? inBulk(action, tasks) : { ids: tasks.map((task) => task.taskId) };
     const allowed: string[] = [];
     for await (const { taskId, error } of actOnTasks(action, ids, true)) if (!error) allowed.push(taskId);
-    const remark = allowed.length < ids.length && words().acting.passedOver(ids.length - allowed.length);
-    return { ...planFor(action, allowed, remark), skipped };
+    const remarks = [
+      allowed.length < ids.length && words().acting.passedOver(ids.length - allowed.length),
+      action === "cancel" && tasks.some((task) => task.checkpointPieces) && words().workflow.skipsCleanUp,
+    ];
+    return { ...planFor(action, allowed, remarks.filter(Boolean).join(" ")), skipped };
   });
 }
 

@@ -61,7 +61,7 @@ export class Cluster {
   }
 
   async call<T>(method: string, path: string, body?: object): Promise<T> {
-    const headers = { "Content-Type": "application/json" };
+    const headers = { "Content-Type": "application/json", "Baton-Saved-Steps": "2" };
     const response = await fetch(`${this.address}/api/v1${path}`, { method, headers, body: JSON.stringify(body) });
     const text = await response.text();
     assert.ok(response.ok, `${method} ${path}: ${text}`);

@@ -151,6 +151,11 @@ export const api = {
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
   task: async (id: string) => parseExactly(await (await request(apiUrl(task(id)))).text()) as Task,
   signal: (id: string, name: string, json: string) => send("POST", `${task(id)}/signals/${segment(name)}`, json),
+  message: (id: string, name: string, json: string, messageId: string) =>
+    send("POST", `${task(id)}/messages/${segment(name)}${queryText({ id: messageId })}`, json),
+  workflow: async (id: string) =>
+    parseExactly(await (await request(apiUrl(`${task(id)}/workflow`))).text()) as Answers["/tasks/{id}/workflow"],
+  requestCancel: (id: string) => post(`${task(id)}/request-cancel`),
   explain: (id: string) => get<Explanation>(`${task(id)}/explain`),
   history: (id: string) => get<Answers["/tasks/{id}/history"]>(`${task(id)}/history`, { limit: LIMIT_MAX }),
   retry: (id: string, repeatSteps?: boolean, force?: boolean) =>
@@ -227,11 +232,11 @@ export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup
 
 export const tailUrl = (name: string, query: Query) => apiUrl(`${topic(name)}/events`, query);
 
-export const contentUrl = (id: string, part: "payload" | "result" | "headers" | "checkpoint") =>
-  apiUrl(`${task(id)}/${part}`);
+export const contentUrl = (id: string, part: "payload" | "result" | "headers" | "checkpoint", query?: Query) =>
+  apiUrl(`${task(id)}/${part}`, query);
 
 /** A payload, a result, headers or a checkpoint; null when it is not kept. */
-export async function readContent(url: string): Promise<Uint8Array | null> {
+export async function readContent(url: string): Promise<Uint8Array<ArrayBuffer> | null> {
   try {
     return new Uint8Array(await (await request(url)).arrayBuffer());
   } catch (error) {

@@ -1,6 +1,6 @@
 // A task's page: its state, explanation, history, content and actions.
 
-import { actionsOn, actOnChosen, diedOfChildren, retry } from "../actions";
+import { actionsOn, actOnChosen, asksForForce, diedOfChildren, forceRedrive, requestCancel, retry } from "../actions";
 import { openMigration } from "../agents/migration";
 import { silence } from "../agents/standing";
 import { api, findTasks, LIMIT_MAX } from "../api/rest";
@@ -17,8 +17,11 @@ import { toTasks } from "../route";
 import { useScheduleOf } from "../schedules/watch";
 import { isTimeout, typeText, words } from "../words";
 import { duration, moment, size } from "../words/format";
+import { MessageButton, Messages } from "../workflows/messages";
+import { type Saved, useSaved } from "../workflows/saved";
 import { SignalButton, Signals } from "../workflows/signals";
 import { Steps } from "../workflows/steps";
+import { OpenSteps, WorkflowFacts } from "../workflows/summary";
 import { PREVIEW, useTaskColumns } from "./task-columns";
 import { Content, TaskHeaders } from "./task-content";
 import { History } from "./task-history";
@@ -40,7 +43,7 @@ function loaderOf(id: string) {
 
 function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
   const { labels, schedules, task: names, workflow } = words();
-  const { signal, children, until } = task.waitsFor ?? {};
+  const { signal, step, children, until } = task.waitsFor ?? {};
   const { taskType = "" } = task;
   const schedule = useScheduleOf(task);
   const link = (id?: string) => id && <TaskLink id={id} />;
@@ -70,6 +73,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         ],
         [names.waitsFor, link(waitsFor) || (children && names.children)],
         [workflow.waitsForSignal, signal],
+        [workflow.waitsAt, step],
         [workflow.waitsUntil, until && moment(until)],
         [names.replacedBy, link(task.replacedBy)],
         [names.newerTask, link(task.replacedBy ? undefined : task.newerTask)],
@@ -128,23 +132,45 @@ function wasAcked(task: Task, { because }: Explanation): boolean {
   return diedOfChildren(task) || because === "children" || (because === "decision" && Boolean(task.childrenFailed));
 }
 
-function Buttons({ task, explanation }: { task: Task; explanation: Explanation }) {
+interface Known {
+  task: Task;
+  explanation: Explanation;
+  saved?: Saved | null;
+}
+
+function Buttons({ task, explanation, saved }: Known) {
   const { state, worker } = task;
-  const { actions, task: names } = words();
+  const { actions, task: names, workflow } = words();
+  const offered = actionsOn([task]);
+  // Only an `app.workflow` reads messages and requests to cancel.
+  const hasInbox = Boolean(task.checkpointPieces) && !wasAcked(task, explanation);
+  const awaited = (names: "signals" | "messages") =>
+    saved?.steps?.findLast((step) => step.status === "waiting" && step[names]?.length)?.[names]?.[0];
   return (
     <div class="buttons">
       {state === "claimed" && worker && may("operate", task.queue) && <MigrateButton task={task} holder={worker} />}
-      {actionsOn([task]).map((action) => (
+      {offered.map((action) => (
         <button key={action} type="button" onClick={() => actOnChosen(action, [task])}>
           {actions[action].label}
         </button>
       ))}
+      {hasInbox && offered.includes("cancel") && !task.cancelRequested && (
+        <button type="button" onClick={() => requestCancel(task)}>
+          {workflow.requestCancel}
+        </button>
+      )}
+      {offered.includes("redrive") && asksForForce(task) && (
+        <button type="button" onClick={() => forceRedrive(task)}>
+          {workflow.forceRedrive}
+        </button>
+      )}
       {MAY_RETRY.includes(state) && task.payloadKept && may("operate", task.queue) && may("produce", task.queue) && (
         <button type="button" onClick={() => retry(task)}>
           {names.retry}
         </button>
       )}
-      {!wasAcked(task, explanation) && <SignalButton task={task} />}
+      {!wasAcked(task, explanation) && <SignalButton task={task} awaited={awaited("signals")} />}
+      {hasInbox && <MessageButton task={task} awaited={awaited("messages")} />}
     </div>
   );
 }
@@ -154,9 +180,13 @@ function situation(task: Task, explanation: Explanation): string {
   if (task.status === "MIGRATING") return names.migrating;
   if (task.replacedBy) return names.replaced;
   if (task.overtaken) return names.overtaken;
+  if (task.checkpointPieces && ["delayed", "signal"].includes(explanation.because) && task.waitsFor)
+    return words().workflow.suspended;
   if (diedOfChildren(task)) return names.diedOfChildren;
   if (isTimeout(task.reason) && task.state === "held") return names.heldAfterTimeout;
   if (isTimeout(task.reason) && task.state === "dead") return names.deadAfterTimeout;
+  // The server's sentence counts the task's attempts, which the failures of a step do not use.
+  if (task.checkpointPieces && task.state === "dead") return words().workflow.dead;
   return `${task.status === "RECOVERING" ? `${names.recovering} ` : ""}${explanationText(explanation)}`;
 }
 
@@ -169,9 +199,27 @@ function Holder({ task: { worker, workerId }, otherwise }: { task: Task; otherwi
   return <>{silent ? `${agents.silentFor(worker || labels.worker, silent)} ${task.untilLeaseEnds}` : otherwise}</>;
 }
 
+function Explained({ task, explanation, saved }: Known) {
+  const { task: names } = words();
+  return (
+    <div class="explanation">
+      <p>
+        {task.state === "claimed" ? (
+          <Holder task={task} otherwise={situation(task, explanation)} />
+        ) : (
+          situation(task, explanation)
+        )}
+      </p>
+      {task.checkpointPieces && saved?.steps ? <OpenSteps state={task.state} steps={saved.steps} /> : null}
+      {actionsOn([task]).includes("redrive") && <p class="muted">{names.redriveOrRetry}</p>}
+    </div>
+  );
+}
+
 export function TaskView({ id }: { id: string }) {
   const { data, error } = usePoll(loaderOf(id), { every: 2, after: newsOf(id), soonest: 0.5 });
   const [task, explanation] = data ?? [];
+  const saved = useSaved(explanation && task);
   return (
     <>
       <div class="title">
@@ -179,22 +227,14 @@ export function TaskView({ id }: { id: string }) {
           {words().labels.task} <code>{id}</code>
           <Copy text={id} /> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
         </h1>
-        {task && explanation && <Buttons task={task} explanation={explanation} />}
+        {task && explanation && <Buttons task={task} explanation={explanation} saved={saved.data} />}
       </div>
       <Trouble error={error} />
       {task && explanation ? (
         <>
-          <div class="explanation">
-            <p>
-              {task.state === "claimed" ? (
-                <Holder task={task} otherwise={situation(task, explanation)} />
-              ) : (
-                situation(task, explanation)
-              )}
-            </p>
-            {actionsOn([task]).includes("redrive") && <p class="muted">{words().task.redriveOrRetry}</p>}
-          </div>
-          {task.hasSteps && <Steps task={task} />}
+          <Explained task={task} explanation={explanation} saved={saved.data} />
+          <WorkflowFacts task={task} saved={saved.data} />
+          {task.hasSteps && <Steps task={task} saved={saved} />}
           {/* A workflow's history is long, and would hide its children. */}
           {task.hasSteps && <Children task={task} />}
           <div class="columns">
@@ -204,6 +244,7 @@ export function TaskView({ id }: { id: string }) {
             </div>
             <div class="stack">
               <TaskFacts task={task} waitsFor={explanation.waitsFor} />
+              {Boolean(task.unreadMessages) && <Messages task={task} />}
               <Signals task={task} />
               <Content id={id} part="payload" />
               <TaskHeaders id={id} />
@@ -215,6 +256,7 @@ export function TaskView({ id }: { id: string }) {
       ) : task ? (
         <div class="columns">
           <TaskFacts task={task} />
+          <WorkflowFacts task={task} />
           <Signals task={task} />
           {task.resultBytes !== undefined && may("produce", task.queue) && <Content id={id} part="result" />}
         </div>

@@ -1,32 +1,16 @@
-// A workflow's steps: loads its checkpoint, and shows one page of it at a time.
-import { useRef, useState } from "preact/hooks";
-import { contentUrl, readContent } from "../api/rest";
+// A workflow's steps: shows one page of them at a time.
+import { useState } from "preact/hooks";
 import type { Task } from "../api/types";
-import { usePoll } from "../live/poll";
+import type { Answer } from "../live/poll";
 import { Placeholder } from "../parts/table";
 import { Trouble } from "../parts/text";
 import { Bytes } from "../views/task-content";
 import { words } from "../words";
-import { type SavedStep, stepsIn } from "./checkpoint";
+import type { SavedStep } from "./checkpoint";
+import type { Saved } from "./saved";
 import { Timeline } from "./timeline";
 
 const STEPS_SHOWN = 20;
-
-/** A checkpoint may have a megabyte, so it is fetched again only when its size or the task's claim has changed. */
-function useCheckpoint({ taskId, checkpointBytes, token }: Task) {
-  const wanted = useRef("");
-  wanted.current = `${checkpointBytes} ${token}`;
-  const last = useRef<{ version: string; bytes: Uint8Array; steps?: SavedStep[] } | null>(null);
-  async function load() {
-    const version = wanted.current;
-    if (last.current?.version !== version) {
-      const bytes = await readContent(contentUrl(taskId, "checkpoint"));
-      last.current = bytes && { version, bytes, steps: stepsIn(bytes) };
-    }
-    return last.current;
-  }
-  return usePoll(load, { every: 2 });
-}
 
 /** It follows the latest steps, unless the reader has paged back. */
 function PagedSteps({ task, steps }: { task: Task; steps: SavedStep[] }) {
@@ -68,17 +52,23 @@ function PagedSteps({ task, steps }: { task: Task; steps: SavedStep[] }) {
   );
 }
 
-export function Steps({ task }: { task: Task }) {
+/** The server answers with one piece at a time, so the page joins them. */
+function download(name: string, parts: BlobPart[]): void {
+  const href = URL.createObjectURL(new Blob(parts));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
+export function Steps({ task, saved: { data, error } }: { task: Task; saved: Answer<Saved | null | undefined> }) {
   const { task: names, workflow } = words();
-  const { data, error } = useCheckpoint(task);
   return (
     <section class="steps" aria-label={workflow.steps}>
       <div class="heading">
         <h2>{workflow.steps}</h2>
         {data && (
-          <a href={contentUrl(task.taskId, "checkpoint")} download={`${task.taskId}.checkpoint`}>
+          <button type="button" class="quiet" onClick={() => download(`${task.taskId}.checkpoint`, data.parts)}>
             {names.download}
-          </a>
+          </button>
         )}
       </div>
       <Trouble error={error} />
@@ -88,7 +78,10 @@ export function Steps({ task }: { task: Task }) {
       {data && !data.steps && (
         <>
           <p class="muted">{workflow.otherFormat}</p>
-          <Bytes data={data.bytes} length={data.bytes.length} />
+          <Bytes
+            data={data.parts[0] ?? new Uint8Array()}
+            length={data.parts.reduce((sum, { length }) => sum + length, 0)}
+          />
         </>
       )}
     </section>

@@ -12,9 +12,9 @@ import { Bytes } from "../views/task-content";
 import { words } from "../words";
 import { moment, took } from "../words/format";
 import type { SavedStep } from "./checkpoint";
+import { attemptsText, awaitedText, ENDED, STANDING_LOOKS, standingOf } from "./standing";
 
 const FAILED_SHOWN = 5;
-const ENDED: State[] = ["done", "dead", "quarantined", "cancelled", "void"];
 
 function Details({ step: { name, value, failed = [] }, onClose }: { step: SavedStep; onClose: () => void }) {
   const { frame, needs, workflow } = words();
@@ -41,12 +41,14 @@ function Details({ step: { name, value, failed = [] }, onClose }: { step: SavedS
 }
 
 function Result({ step, onOpen }: { step: SavedStep; onOpen: () => void }) {
-  const { kind, end, value, error, total, failed = [] } = step;
+  const { kind, end, value, error, total, failed = [], status, from } = step;
   const { workflow } = words();
   const preview = useMemo(() => JSON.stringify(value)?.slice(0, PREVIEW), [value]);
-  if (error) return <Foreign text={error} />;
-  if (kind === "sleep") return null;
+  if (error && kind !== "gather") return <Foreign text={error} />;
+  if (kind === "sleep" || status === "cancelled") return null;
+  if (status === "waiting" && kind !== "gather") return <Foreign text={awaitedText(step)} />;
   if (kind === "wait" && (value ?? null) === null) return <div class="muted">{end && workflow.noSignal}</div>;
+  if (from?.kind === "timeout") return <div class="muted">{workflow.nothingCame}</div>;
   const gathered = Array.isArray(value) ? value.length : 0;
   return (
     <>
@@ -57,6 +59,12 @@ function Result({ step, onOpen }: { step: SavedStep; onOpen: () => void }) {
           </button>
         )}
       </div>
+      {kind === "any" && <Foreign text={from?.name} />}
+      {step.lastError && (
+        <div>
+          <Foreign text={workflow.lastError(step.lastError)} />
+        </div>
+      )}
       {kind === "gather" && (
         <div>
           {workflow.gathered(gathered, total ?? gathered)}
@@ -78,26 +86,28 @@ export function Timeline({ state, steps }: { state: State; steps: SavedStep[] })
   const span = Math.max(...steps.map(endOf)) - first;
   const kinds = new Map(Object.entries(workflow.kinds));
 
-  function title({ name, kind, end, error, failed }: SavedStep) {
-    const standing = end === undefined && (hasEnded ? workflow.unfinished : workflow.waiting);
+  function title(step: SavedStep) {
+    const standing = standingOf(step, state);
+    const remarks = [kinds.get(step.kind), standing !== "done" && workflow.standings[standing], attemptsText(step)];
     return (
       <>
         <div class="step-name">
-          <Mark state={error || failed?.length ? "dead" : !standing ? "done" : hasEnded ? "cancelled" : "delayed"} />
-          <Foreign text={name} />
+          <Mark state={step.failed?.length ? "dead" : STANDING_LOOKS[standing]} />
+          <Foreign text={step.name} />
         </div>
-        <div>{[kinds.get(kind), standing].filter(Boolean).join(" · ")}</div>
+        <div>{remarks.filter(Boolean).join(" · ")}</div>
       </>
     );
   }
 
   function bar(step: SavedStep) {
     const length = endOf(step) - step.at;
+    const look = STANDING_LOOKS[standingOf(step, state)];
     return (
       <>
         <div
           class="span"
-          data-state={step.error ? "dead" : step.kind === "step" ? "done" : "delayed"}
+          data-state={step.kind === "step" || look === "dead" ? look : "delayed"}
           style={{ "--from": (step.at - first) / (span || 1), "--length": length / (span || 1) }}
         />
         <div class="ends">
