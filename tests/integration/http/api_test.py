@@ -24,6 +24,7 @@ from tests.integration.http.schedule_cases import *  # noqa: F401, F403
 from tests.integration.http.stall_cases import *  # noqa: F401, F403
 from tests.integration.http.topic_cases import *  # noqa: F401, F403
 from tests.integration.http.worker_cases import *  # noqa: F401, F403
+from tests.integration.http.inbox_cases import *  # noqa: F401, F403
 from tests.integration.http.workflow_cases import *  # noqa: F401, F403
 
 NOBODY = str((1 << 44) + 10**9)
@@ -51,7 +52,7 @@ def listed(b, query: str) -> list[str]:
 
 def filled(name: str, task: str = NOBODY) -> str:
     return name.format(id=task, token=1 << 60, queue="nowhere", name="nobody", agent="nobody", topic="nothing", entity="nobody",
-                       exchange="nothing", signal="nothing", schedule="nothing")
+                       exchange="nothing", signal="nothing", message="nothing", schedule="nothing")
 
 
 @pytest.mark.smoke

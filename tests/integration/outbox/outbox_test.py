@@ -100,7 +100,7 @@ def test_options_carries_every_option_of_the_table(cluster, server):
               "orderKey": "o", "fairKey": "f", "fairWeight": 6, "headers": {"trace": "é"}, "after": [before], "onFailed": "ignore",
               "runAt": "2020-01-01T00:00:00.123Z", "requestId": "order-1"},
              {"latest": "l", "delay": 0.001, "maxDelay": 1}]
-    of_children = {"parent", "parentToken", "withCompletion", "awaited", "uid"}
+    of_children = {"parent", "parentToken", "withCompletion", "awaited", "overLimit", "uid"}
     assert {"labels"}.union(*cases) == {option.rest for option in task_options() if option.rest} - of_children
     with relay(cluster, server):
         for fields in cases:

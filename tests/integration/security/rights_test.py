@@ -85,6 +85,9 @@ QUERIES = {
     "task_result": ("look produce", SEEN, task_of),
     "task_payload": ("look", SEEN, task_of),
     "task_checkpoint": ("look", SEEN, task_of),
+    "task_checkpoint of a claim": ("look consume", SEEN, lambda _, task: {"task": task, "token": 1}),
+    "task_workflow": ("look produce", SEEN, task_of),
+    "task_workflow of a claim": ("look produce consume", SEEN, lambda _, task: {"task": task, "token": 1}),
     "task_explain": ("look", SEEN, task_of),
     "task_log": ("look", SEEN, task_of),
     "task_history": ("look", SEEN, lambda _, task: {"task": task, "limit": 9}),
@@ -279,6 +282,9 @@ ROUTES = {
     "GET /tasks/{id}/result": ("look produce", SEEN, ""),
     **{f"GET /tasks/{{id}}/{name}": ("look", SEEN, "") for name in ("history", "explain", "payload", "checkpoint", "headers", "logs")},
     **{TASK + name: ("operate", SEEN, "") for name in ("cancel", "redrive", "discard", "resume", "complete", "kill", "run-now")},
+    TASK + "request-cancel": ("operate", SEEN, ""),
+    TASK + "messages/{message}": ("produce operate", SEEN, ""),
+    "GET /tasks/{id}/workflow": ("look produce", SEEN, ""),
     TASK + "signals/{signal}": ("produce operate", SEEN, ""),
     TASK + "migrate": ("operate", SEEN, "token=1"),
     "DELETE /tasks/{id}": ("operate", SEEN, ""),
@@ -327,7 +333,8 @@ def call(cluster: Cluster, secret: str, method: str, path: str, daemon=None) -> 
 def check_routes(scene: Scene) -> None:
     def outcome_of_route(route: str, user: str, queue: str, query: str) -> str:
         method, path = f"{route}?{query}".format(queue=queue, id=scene.done[queue], token=1, agent="nobody", name="nobody",
-                                                 topic=queue, entity="e", exchange=queue, signal="s", schedule=user).split()
+                                                 topic=queue, entity="e", exchange=queue, signal="s", message="m",
+                                                 schedule=user).split()
         status, body = call(scene.cluster, scene.secrets[user], method, "/api/v1" + path)
         problem = body["tasks"][0].get("error", {}) if route == "POST /actions" and status == 200 else body if status >= 400 else {}
         problem = body.get("claimError", problem)
