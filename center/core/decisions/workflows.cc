@@ -33,6 +33,7 @@ void save_piece(Work& work, const TaskRow& row, const ResultPlace& place,
   const std::size_t keep = options.keep.value_or(0);
   for (std::size_t i = keep; i < pieces.size(); ++i) work.see_freed(pieces[i].place);
   tables.workflows.add_piece(row.task, keep, {place, row.token});
+  tables.workflows.edit(row.task).forced = false;
   if (options.children_read) release_children(tables, row.task, row.token);
   if (options.cancel_children) pass_cancel_on(tables, row.task);
   take_from_inbox(tables, row.task, options);

@@ -24,7 +24,7 @@ struct WorkflowRow {
   std::uint64_t last_start = 0;  // The number of the newest message with `starts`.
   std::int64_t ahead_ms = 0;     // How far run-now has moved the task's clock beyond real time.
   std::uint32_t redrives = 0;
-  bool forced = false;  // The last redrive was forced.
+  bool forced = false;  // The last redrive was forced, and nothing was saved since.
   bool cancel_requested = false;
 };
 
