@@ -42,20 +42,20 @@ def remind_of_cart(customer: int) -> bool:
     return True
 
 
-@app.task(queue="orders", attempts=20, backoff="2s..1h", timeout="1m", on_failed="ignore")
+@app.workflow(queue="orders", attempts=20, backoff="2s..1h", timeout="1m", on_failed="ignore")
 def fulfil_order(order: int, customer: int) -> str:
-    """A workflow. After a wait or a crash it runs again from the top, and skips the steps that it has saved."""
+    """After a wait or a crash, a workflow runs again from the top and skips the steps that it has saved. Each step has 20 attempts."""
     job = current_job()
     items = job.step("accept", lambda: db.accept_order(order))
 
     if not all(job.gather("reserve", [reserve_stock.call(order, item["product"]) for item in items])):
         status = "sold out"
-    elif not job.step("charge", lambda: charge(order, customer, sum(item["cents"] for item in items), job.key("charge"))):
+    elif not job.step("charge", lambda step: charge(order, customer, sum(item["cents"] for item in items), step.key)):
         status = "declined"
     elif job.wait("shipped", timeout=SHIPPING_TIME):  # No worker is occupied meanwhile.
         status = "shipped"
     else:
-        job.step("refund", lambda: services.refund(job.key("charge")))
+        job.step("refund", lambda: services.refund(job.key("charge")))  # This is the key of the step "charge".
         status = "refunded"
 
     job.step("close", lambda: close_order(order, customer, status))
@@ -89,7 +89,7 @@ def resend_orders() -> None:
     app.send_many(fulfilment(order, customer) for order, customer in db.placed_orders())
 
 
-@app.task(queue="nightly", attempts=3, cron="30 2 * * *", zone="Europe/Berlin")
+@app.workflow(queue="nightly", attempts=3, cron="30 2 * * *", zone="Europe/Berlin")
 def report_yesterday() -> dict[str, Any] | None:
     job = current_job()
     day = job.step("day", lambda: f"{(job.scheduled_for or datetime.now(UTC)) - timedelta(days=1):%F}")

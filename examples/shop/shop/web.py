@@ -94,13 +94,12 @@ def show_order(order: int) -> Response:
 @route("PUT /orders/#/shipment")
 def ship(order: int) -> Response:
     if db.find("orders", order)["status"] in ("placed", "accepted", "paid"):
-        workflow = app.find("orders", tasks.order_key(order))
-        if not workflow:
-            return 503, {"error": "the order has not been started yet"}
         try:
-            workflow.signal("shipped")
+            tasks.fulfil_order.signal(tasks.order_key(order), "shipped")
             return 202, {}
         except BatonError as error:
+            if error.code == "not_found":
+                return 503, {"error": "the order has not been started yet"}
             if error.code != "conflict":  # A conflict means that the workflow has just ended.
                 raise
     status = db.find("orders", order)["status"]

@@ -264,13 +264,13 @@ def test_an_order_that_is_never_shipped_is_refunded(tmp_path):
 def test_an_order_outlasts_an_outage_of_the_payment_provider(tmp_path):
     with running("--rate", 0, "--failure-rate", 1, "--data", tmp_path) as shop:
         shop.order(1, cents=100)
+        shop.await_order(1, "accepted")
         workflow = shop.workflow(1)
 
         def has_failed_ten_times():
-            task = shop.look(f"/tasks/{workflow}")
-            assert task["status"] != "FAILED"
+            assert shop.look(f"/tasks/{workflow}")["status"] != "FAILED"
             post(shop.baton, "/actions", {"action": "run-now", "taskIds": [workflow]})
-            return task.get("failures", 0) >= 10
+            return shop.command("task", "checkpoint", workflow).count('"is":"retry"') >= 10
         await_condition(has_failed_ten_times, PATIENCE, "the charge has failed ten times")
     with running("--rate", 0, "--failure-rate", 0, "--data", tmp_path) as shop:
         post(shop.baton, "/actions", {"action": "run-now", "taskIds": [workflow]})
