@@ -135,12 +135,16 @@ def megabytes_of(daemon: Daemon, field: str) -> float:
 def memory(flags: argparse.Namespace) -> Iterator[Figures]:
     now = int(1000 * time.time())
     results = {"reserve": {"warehouse": "north", "items": [1041, 2210]}, "charge": {"id": "CHARGE", "cents": 4990}, "confirm": True}
-    saved: list[Json] = [{"name": name, "kind": "step", "at": now, "end": now, "value": value} for name, value in results.items()]
-    saved.append({"name": "cooling-off", "kind": "sleep", "at": now, "until": now + 1000 * WEEK})
-    checkpoint = json.dumps({"batonSteps": 1, "steps": saved}, separators=(",", ":"))
+    records: list[Json] = []
+    for name, value in results.items():
+        records += [{"name": name, "is": "begun", "kind": "step", "attempt": 1}, {"name": name, "is": "done", "value": value}]
+    records.append({"name": "cooling-off", "is": "begun", "kind": "sleep", "due": now + 1000 * WEEK, "until": now + 1000 * WEEK})
+    lines = [{"batonSteps": 2, "run": 0}, *([record | {"at": now}] for record in records)]
+    checkpoint = "".join(json.dumps(line, separators=(",", ":")) + "\n" for line in lines)
 
     def suspend() -> Json:
-        return {"op": "release", "delay": WEEK, "step": True, "checkpoint": checkpoint.replace("CHARGE", uuid.uuid4().hex)}
+        return {"op": "release", "delay": WEEK, "news": 0, "wait": "cooling-off", "step": True, "keep": 0, "sequence": 1,
+                "checkpoint": checkpoint.replace("CHARGE", uuid.uuid4().hex)}
 
     with baton() as cluster:
         address, daemons = cluster.managers[0].http, {"center": cluster.center, "manager": cluster.managers[0]}

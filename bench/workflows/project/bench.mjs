@@ -13,12 +13,12 @@ const addOne = async (value) => value + 1;
 async function baton() {
   const { App } = await import("baton-client");
   const app = new App({ url: `http://${address}` });
-  const count = app.task("count", {}, async ({ steps }, job) => {
+  const count = app.workflow("count", {}, async ({ steps }, job) => {
     let value = 0;
     for (let step = 0; step < steps; step++) value = await job.step(`add-${step}`, () => addOne(value));
     return value;
   });
-  const wake = app.task("wake", {}, async (_, job) => {
+  const wake = app.workflow("wake", {}, async (_, job) => {
     const sent = await job.wait("go");
     return performance.now() - sent;
   });

@@ -11,7 +11,7 @@ STEPS = 10
 app = App()
 
 
-@app.task(name="count")
+@app.workflow(name="count")
 def count(steps: int) -> int:
     value = 0
     for step in range(steps):
@@ -19,7 +19,7 @@ def count(steps: int) -> int:
     return value
 
 
-@app.task(name="wake")
+@app.workflow(name="wake")
 def wake() -> float:
     sent = current_job().wait("go")
     return 1000 * (time.monotonic() - sent)  # All processes of a machine share this clock.
