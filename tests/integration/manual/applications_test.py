@@ -76,6 +76,6 @@ def test_a_task_waits_for_its_dependencies_and_their_children():
 
 
 @pytest.mark.slow
-def test_an_order_is_approved_or_refunded():
+def test_an_order_is_shipped_or_refunded():
     with Reader("docs/guides/workflows.md") as reader:
         reader.follow()
