@@ -73,6 +73,7 @@ export class MemoryBroker implements Broker, Testing {
   readonly #rules: Rules<Entry> | undefined;
   readonly #entries = new Map<string, Entry>();
   readonly #byKey = new Groups<Entry>();
+  readonly #byParent = new Groups<Entry>();
   readonly #byParentToken = new Groups<Entry>();
   readonly #latest = new Map<string, Entry>();
   readonly #handlers: Runner;
@@ -126,6 +127,7 @@ export class MemoryBroker implements Broker, Testing {
       this.#entries.set(taskId, entry);
       if (task.requestId) this.#byKey.of(nameOf(task.queue, task.requestId)).add(entry);
       if (task.latest) this.#latest.set(nameOf(task.queue, task.latest), entry);
+      if (task.parent) this.#byParent.of(task.parent).add(entry);
       if (task.withCompletion) this.#byParentToken.of(String(task.parentToken)).add(entry);
       this.#rules?.add(entry);
       return { taskId };
@@ -138,7 +140,9 @@ export class MemoryBroker implements Broker, Testing {
   }
 
   async info(id: string): Promise<TaskInfo> {
-    return this.#rules?.show(this.#entry(id)) ?? { ...this.#entry(id).info };
+    if (this.#rules) return this.#rules.show(this.#entry(id));
+    const childrenOpen = this.#openChildren(id).length;
+    return { ...this.#entry(id).info, ...(childrenOpen > 0 && { childrenOpen }) };
   }
 
   async ended(id: string): Promise<TaskInfo> {
@@ -276,7 +280,7 @@ export class MemoryBroker implements Broker, Testing {
     const { taskId, status, waitsFor, signals = {} } = info;
     if (hasEnded(info) || status === "RUNNING") return false;
     if (waitsFor?.children && this.#rules) return this.#rules.openChildren.of(taskId).size === 0;
-    if (waitsFor?.children) return [...this.#entries.values()].every((other) => other.task.parent !== taskId || hasEnded(other.info));
+    if (waitsFor?.children) return this.#openChildren(taskId).length === 0;
     return !waitsFor || Object.hasOwn(signals, waitsFor.signal ?? "");
   }
 
@@ -363,9 +367,7 @@ export class MemoryBroker implements Broker, Testing {
     if (problem) return problem;
     if (save.step) info.failures = 0;
     if (save.forgetSignals) info.signals = workflow.signals;
-    for (const child of save.cancelChildren ? this.#entries.values() : []) {
-      if (child.task.parent === info.taskId && !hasEnded(child.info)) this.#notify(child, () => child.workflow.requestCancel());
-    }
+    if (save.cancelChildren) for (const child of this.#openChildren(info.taskId)) this.#notify(child, () => child.workflow.requestCancel());
     return undefined;
   }
 
@@ -404,6 +406,10 @@ export class MemoryBroker implements Broker, Testing {
 
   #withKey(queue: string, key: string): Entry | undefined {
     return [...this.#byKey.of(nameOf(queue, key))].find(({ task, info }) => !(task.withCompletion && info.status === "CANCELLED"));
+  }
+
+  #openChildren(id: string): Entry[] {
+    return [...(this.#byParent.get(id) ?? [])].filter(({ info }) => !hasEnded(info));
   }
 
   #settled(id: string): Entry {
