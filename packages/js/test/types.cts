@@ -81,6 +81,13 @@ job.waitAny("any", { signals: ["yes", "no"] }).then(({ kind, name }) => kind ===
 const raced = job.race({ near: async () => new Date(), far: ({ attempt }) => attempt });
 raced satisfies Promise<{ name: "near"; value: string } | { name: "far"; value: number }>;
 
+welcome.message("7", "note", { text: "hi" }, { start: { user: 7 } }) satisfies Promise<Run<string>>;
+welcome.signal("7", "go") satisfies Promise<boolean>;
+app.run("1").state<{ stage: string }>() satisfies Promise<{ stage: string } | null>;
+({ start: { user: 7 } }) satisfies baton.MessageOptions<{ user: number }>;
+
+// @ts-expect-error: the input of a start has the wrong type.
+welcome.message("7", "note", 1, { start: { user: "7" } });
 // @ts-expect-error: only a definition has a schedule.
 tidy.send({}, { cron: "@daily" });
 // @ts-expect-error: a wait may time out.

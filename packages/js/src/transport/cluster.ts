@@ -180,7 +180,8 @@ export class Cluster {
     return this.#turns.take(timeout ?? this.settings.sendTimeout, async () => {
       for (;;) {
         signal?.throwIfAborted();
-        const { value, problem } = await this.tryOnce<T>(request, once ? ANSWER_TIMEOUT : retries.patience(request.wait));
+        // A manager tries for some seconds before it refuses. Giving up earlier would turn that refusal into a doubt.
+        const { value, problem } = await this.tryOnce<T>(request, once || deduplicated ? ANSWER_TIMEOUT : retries.patience(request.wait));
         if (!problem) return value;
         // Only numbered sends tell whether they stored anything, so any other write that broke off is in doubt.
         const inDoubt = problem.retryable && !problem.unreached && problem.code !== "retry_later";
