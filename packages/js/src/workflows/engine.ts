@@ -162,7 +162,7 @@ export class Engine implements Situation {
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
-      if (until < Infinity) timer = setTimeout(resolve, Math.min(Math.ceil(until - this.inbox.clock), IDLE_MS_MAX));
+      if (until < Infinity) timer = setTimeout(resolve, Math.min(Math.max(Math.ceil(until - this.inbox.clock), 0), IDLE_MS_MAX));
     });
     clearTimeout(timer);
   }
