@@ -76,7 +76,7 @@ ALWAYS_IN_CI = [
            Check("scripts/dev protocol-tables --check"),
            Check(f"{PYTHON} -m tests.integration.page.run check"),
            Check("cd packages/js && npm ci --include=dev --prefer-offline --loglevel=error && npm run check"),
-           Check("cd examples/shop && ../../packages/js/node_modules/.bin/biome ci --error-on-warnings --config-path ../../packages/js js"),
+           Check("cd examples && ../packages/js/node_modules/.bin/biome ci --error-on-warnings --config-path ../packages/js */js"),
            Check(f"{PYTHON} -m scripts.lint.tidy {ASAN}/..")],
           [asan("baton_proto baton_amqp_wire", 2), NODE], "lint smoke"),
     Suite("asan/unit", 5, "Unit, scenario and format tests and a short simulation, under ASan and UBSan.",

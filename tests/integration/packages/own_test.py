@@ -25,6 +25,7 @@ def packages(monkeypatch):
         Path(folder, "tests/support").mkdir(parents=True)
         for table in TABLES:
             shutil.copy(ROOT / table, Path(folder, table))
+        shutil.copytree(ROOT / "examples/workflows", Path(folder, "examples/workflows"), ignore=shutil.ignore_patterns("node_modules"))
         yield copy_sources(ROOT / "packages", Path(folder, "packages"))
 
 
