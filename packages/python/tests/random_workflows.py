@@ -13,15 +13,13 @@ from collections import Counter
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 
-from baton_client import (App, BatonError, CancelRequested, ChildFailed, ClaimLost, GiveUp, Recorder, StepFailed, Suspended, WaitTimedOut,
-                          current_job)
+from baton_client import App, BatonError, CancelRequested, ChildFailed, ClaimLost, GiveUp, Recorder, StepFailed, WaitTimedOut, current_job
 from baton_client.running.context import running_context
 from baton_client.transport.waiting import block
 from baton_client.values import journal
 
 STYLES = ("plain", "threads", "asyncio")
 ERRORS = (StepFailed, ChildFailed, WaitTimedOut, CancelRequested)
-ROUNDS_MAX = 2
 
 
 class Plan:
@@ -33,9 +31,10 @@ class Plan:
         self.events = []
         self.tree = []
         while self._left > 0:
-            self.tree += self._block("main", 0)
-        self.restarts = self._random.random() < 0.3
-        self.events = self.events * (1 + self.restarts) + [("cancel", "")] * (self._random.random() < 0.4)
+            nodes = self._block("main", 0)  # Most errors are caught, so that most workflows reach their last nodes.
+            self.tree += [("try", nodes, [], False)] if self._random.random() < 0.85 else nodes
+        self.rounds = self._random.choice([1, 1, 2])  # It restarts between them.
+        self.events = self.events * self.rounds + [("cancel", "")] * (self._random.random() < 0.4)
         self._random.shuffle(self.events)
         self.times = sorted(self._random.randrange(5 * size) for _ in self.events)  # The request before which each event comes.
         self.replays_each_step = self._random.random() < 0.3
@@ -64,7 +63,7 @@ class Plan:
             case "parallel" | "group":
                 return kind, [(name, self._block(name, depth + 1)) for name in (self._name("branch"), self._name("branch"))]
             case "first":
-                return kind, [self._leaf(self._name("branch")) for _ in range(self._random.randint(2, 3))]
+                return kind, [self._block(self._name("branch"), depth + 2) for _ in range(self._random.randint(2, 3))]
         return kind, self._name(kind)
 
     def _leaf(self, branch, times=1):
@@ -110,12 +109,15 @@ class Replay:
         try:
             await self._block(self._trial.plan.tree, "main")
         except ERRORS as error:
-            self.see("main", "raised", type(error).__name__)
+            self._end(type(error).__name__)
             raise
-        self.see("main", "returned")
-        if self._trial.plan.restarts and self._round + 1 < ROUNDS_MAX:
+        self._end("returned")
+        if self._round + 1 < self._trial.plan.rounds:
             self._job.restart(round=self._round + 1)
-        return self._seen["main"]
+
+    def _end(self, ending):
+        self.see("main", ending)
+        self._trial.endings[self._round] = ending
 
     async def _block(self, nodes, thread):
         for node in nodes:
@@ -155,8 +157,8 @@ class Replay:
                             group.create_task(self._block(nodes, thread))
                 except ExceptionGroup as errors:
                     raise errors.exceptions[0]
-            case "first", leaves:
-                await self._first([asyncio.create_task(self._node(leaf, thread)) for leaf in leaves], thread)
+            case "first", blocks:
+                await self._first([asyncio.create_task(self._block(nodes, thread)) for nodes in blocks], thread)
             case kind, name, branch, risk:
                 self.see(thread, name, await self._leaf(kind, name, branch, risk))
 
@@ -166,7 +168,7 @@ class Replay:
         finally:
             for racer in racers:
                 racer.cancel()
-        if not any(isinstance(racer.exception(), Suspended) for racer in done):
+        if all(isinstance(racer.exception(), Exception | None) for racer in done):  # Otherwise the task is suspending.
             self.see(thread, "first", [racer in done for racer in racers])
         for racer in filter(done.__contains__, racers):
             racer.result()
@@ -189,7 +191,7 @@ class Trial(Recorder):
 
     def __init__(self, plan, style, seed, kill_at=None, is_applied=False):
         super().__init__((app := App()).internals)
-        self.plan, self.style, self.requests, self.faults = plan, style, 0, []
+        self.plan, self.style, self.requests, self.faults, self.endings = plan, style, 0, [], {}
         self._replays_each_step, self._kill = plan.replays_each_step, (kill_at, is_applied)
         self._random, self._counter, self._lock = random.Random(seed), itertools.count(), threading.RLock()
         self._events, self._sent_messages = list(zip(plan.times, plan.events)), []
@@ -253,16 +255,13 @@ class Trial(Recorder):
                 self._sent_messages.append(value)
 
     def _check_ending(self, task):
-        last = (self._seen.get((max((round for round, _ in self._seen), default=0), "main")) or [()])[-1]
-        ending = next((what for round in reversed(range(ROUNDS_MAX)) for what in self._seen.get((round, "main"), ())
-                       if what[0] in ("raised", "returned")), last)
-        was_cancelled = "CancelRequested" in str(self._seen)
-        expected = {("returned",): ["SUCCESS", "CANCELLED"], ("raised", "CancelRequested"): ["CANCELLED"]}.get(ending, ["FAILED"])
-        is_wrong = task["status"] == "SUCCESS" and was_cancelled
-        if is_wrong or task["status"] not in expected or ending[:1] not in (("raised",), ("returned",)) or task["failures"] > 1:
-            self.faults.append(f"the task is {task['status']} after {ending}: {task.get('reason')}")
-        if task["status"] == "SUCCESS" and self.plan.restarts and (ROUNDS_MAX - 1, "main") not in self._seen:
-            self.faults.append("the task has not restarted")
+        status, ending = task["status"], self.endings.get(max(self.endings, default=0))
+        if ending == "returned":  # A cancel that an abandoned branch has got is not among what the handler has noted.
+            is_right = status == "CANCELLED" or (status == "SUCCESS" and "CancelRequested" not in str(self._seen))
+        else:
+            is_right = ending and status == ("CANCELLED" if ending == "CancelRequested" else "FAILED")
+        if not is_right or task["failures"] > (status == "FAILED") or (status == "SUCCESS" and len(self.endings) != self.plan.rounds):
+            self.faults.append(f"the task is {status} after {self.endings}: {task.get('reason')}")
         unread = [message["value"] for message in self._workflows[task["taskId"]].show(has_ended=False)["messages"]]
         values = [what[1][2] if isinstance(what[1], list) and len(what[1]) == 3 else what[1]
                   for seen in self._seen.values() for what in seen if what[0].startswith(("receive", "any"))]
