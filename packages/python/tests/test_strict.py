@@ -145,7 +145,7 @@ def lines_run_for(shape, count):
     def trace(frame, event, argument):
         nonlocal lines
         lines += 1
-        return trace if frame.f_code.co_filename.endswith(("strict.py", "recorder.py")) else None
+        return trace if frame.f_code.co_filename.endswith(("strict.py", "recorder.py", "stand_in.py", "stored_workflow.py")) else None
 
     with app.testing(strict=True) as recorder:
         before = sys.gettrace()
