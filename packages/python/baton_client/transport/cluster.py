@@ -29,7 +29,7 @@ _HUNG_UP = (ConnectionResetError, ssl.SSLEOFError, ssl.SSLZeroReturnError, ssl.S
 _MEMBERS = {r"/tasks\?": "tasks", r"/tasks/.*\?logs=false": "status", "/claims": "claims", "/dead/notices": "notices"}
 # Without this header, a manager hands out no task whose checkpoint is in pieces.
 _HEADERS = dict.fromkeys(["/claims", "/operations"], "Baton-Saved-Steps: 2\r\n")
-_RAW = re.compile(r"/tasks/\d+/checkpoint\?")
+_RAW = re.compile(r"/tasks/\d+/checkpoint\?offset=")
 _random = random.SystemRandom()  # It leaves the application's seed alone, and differs after a fork.
 
 
