@@ -150,7 +150,7 @@ void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
     for (std::uint64_t& task : question.subjects)
       task ^= subject_named("signal", act.signal().name());
   }
-  // A message that waits for room must not hold up a cancel, or the messages of other senders.
+  // A message need not wait for those of other senders.
   if (act.action() == v1::MESSAGE) {
     if (act.task_message().id().empty())
       act.mutable_task_message()->set_id(std::to_string(random_.next()));
@@ -236,8 +236,9 @@ void QueryEngine::on_acted(Questions::iterator found, const Frame& frame) {
     return restamp(question, acted.revision());
   }
   // Retry if all tasks have a temporary error, for example because the ledger does not know them
-  // yet.
-  const auto may_be_repeated = [](const v1::ActedRun& outcome) {
+  // yet. A full inbox is reported at once, because a retry delays all queries of this engine.
+  const auto may_be_repeated = [&question](const v1::ActedRun& outcome) {
+    if (question.act.action() == v1::MESSAGE && outcome.code() == v1::RETRY_LATER) return false;
     return is_retriable(error_code_from_wire(outcome.code()));
   };
   if (!outcomes.empty() && std::all_of(outcomes.begin(), outcomes.end(), may_be_repeated)) {
