@@ -53,7 +53,7 @@ def test_pieces_survive_collection_and_the_machine_that_stored_them(cluster):
     cluster.stop_and_verify()
 
 
-@pytest.mark.cluster(managers=2)
+@pytest.mark.cluster(managers=2, http=True)
 def test_pieces_move_with_a_drained_manager(cluster):
     leaving, other = cluster.managers
     task = suspend_in_pieces(leaving, other)
@@ -64,7 +64,7 @@ def test_pieces_move_with_a_drained_manager(cluster):
     check_goes_on(other, task)
 
 
-@pytest.mark.cluster(managers=2)
+@pytest.mark.cluster(managers=2, http=True)
 def test_a_piece_that_is_lost_with_its_only_copy_is_reported(cluster):
     staying, lost = cluster.managers
     task = suspend_in_pieces(staying, lost)

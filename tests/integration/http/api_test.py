@@ -79,7 +79,9 @@ def test_a_task_goes_through_its_statuses_at_any_manager(a, b):
     assert [event["cause"] for event in b(f"GET /tasks/{task}/history")["events"]] == ["created", "granted", "ack"]
     assert "next" in b(f"GET /tasks/{task}/history?limit=1")
     for name, operation in OPERATIONS.items():
-        if "{id}" in name and "409" in operation["responses"] and "retry" not in name:
+        if name.startswith("GET") and "409" in operation["responses"] and "{id}" in name:
+            assert a(filled(name + "?token={token}", task), status=409)["code"] == "claim_superseded"
+        elif "{id}" in name and "409" in operation["responses"] and "retry" not in name:
             body = {"percent": 1} if "progress" in name else {"checkpoint": ""} if "checkpoint" in name else None
             assert a(filled(name, task), body, 409)["code"] == ("claim_superseded" if "token" in name else "conflict")
 

@@ -103,7 +103,7 @@ def test_messages_are_json_within_limits(a):
                                       ("x?id=" + "i" * 201, b"", 400, "id")):
         found = post_bytes(a, f"/tasks/{task}/messages/{path}", body)
         assert found[0] == status and words in found[1], (path, found)
-    assert {post_bytes(a, f"/tasks/{task}/messages/x", b"1" * 4095)[0] for _ in range(64)} == {200}
+    assert {post_bytes(a, f"/tasks/{task}/messages/x", b'"%s"' % (b"x" * 4093))[0] for _ in range(64)} == {200}
     status, detail = post_bytes(a, f"/tasks/{task}/messages/x", b"1")
     assert status in (429, 503) and "inbox is full" in detail
 
