@@ -130,11 +130,13 @@ def test_a_task_is_found_by_its_key_and_says_when_it_ignores_a_signal(cluster):
 def test_a_request_to_cancel_wakes_the_workflow(cluster):
     claim = begin(cluster, "asked", HEADER)
     task = claim["taskId"]
-    assert operate(cluster.door(), claim, "release", news=0) == 200
+    assert operate(cluster.door(), claim, "release", news=0, wait="ship") == 200
     assert cluster.rows("task", "request-cancel", task, "--dry-run")[0]["outcome"] == "would be asked to cancel"
     assert "cancel_requested" not in cluster.task(task)
     assert cluster.rows("task", "request-cancel", task, "--reason", "returned")[0]["state"] == "ready"
     assert cluster.task(task)["cancel_requested"] is True
+    reasons = {row["cause"]: row.get("reason") for row in cluster.rows("task", "history", task)}
+    assert (reasons["suspended"], reasons["cancel_requested"]) == ("waits at 'ship'", "returned")
 
 
 @pytest.mark.cluster(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH])
