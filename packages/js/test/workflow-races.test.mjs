@@ -96,6 +96,29 @@ inBothWorlds("a race in a workflow", (it) => {
     assert.deepEqual(await result(run), [3, true, "kept"]);
   });
 
+  it("abandons the members of a race that has lost as a whole", async ({ start, result, waitsAt, seen }) => {
+    const run = await start(async (job) => {
+      const offers = job.race({ flaky: () => assert(!seen.push("flaky")) }, { backoff: 1 });
+      const notes = Promise.any([job.receive("note"), job.receive("other")]).then(String);
+      await Promise.race([offers, notes, job.step("fast", () => sleep(30))]);
+      await job.sleep("nap", 1.1);
+      await job.wait("go");
+      return job.receive("note", { timeout: 1 });
+    });
+    await waitsAt(run, "go");
+    await run.message("note", "kept");
+    await run.signal("go");
+    assert.deepEqual([await result(run), seen], ["kept", ["flaky"]]);
+  });
+
+  it("lets a later step await the race again", async ({ resultOf }) => {
+    const handler = async (job) => {
+      const race = Promise.race([job.receive("note"), job.step("a", () => 1)]);
+      return (await race) + (await job.step("b", () => race));
+    };
+    assert.equal(await resultOf(handler), 2);
+  });
+
   it("can use a loser again, as a pool does", async ({ resultOf }) => {
     const handler = async (job) => {
       const pool = new Map(range(3).map((index) => [index, job.sleep("nap", 0.3 - index / 10).then(() => index)]));

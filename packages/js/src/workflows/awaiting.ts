@@ -2,6 +2,7 @@
 //
 // A call returns a subclass of Promise, for which even `await` calls `then`. But `Promise.race` and `Promise.any` tell their members
 // nothing, so both are wrapped. The wrappers differ from the originals only for a list with a call in it.
+// Nothing tells which calls an async function or a `Promise.all` awaits, so such a member goes on after it has lost.
 import { currentContext } from "../running/context.js";
 
 /** Is told what a handler does with the promises of its calls. */
@@ -19,7 +20,7 @@ export interface Race<Subject> {
   others: number;
 }
 
-/** Who cares about a promise. Each `then` adds a branch, and a race cuts its branches off when it is decided. */
+/** Who cares about a promise. Each `then` adds a branch. A race is a branch of all its members, and is cut off when it is decided. */
 export class Interest {
   #branches: Interest[] = [];
   #isCut = false;
@@ -33,8 +34,7 @@ export class Interest {
     return !this.#isCut && (!this.isUsed || this.#branches.some((branch) => branch.isWanted));
   }
 
-  branch(): Interest {
-    const branch = new Interest();
+  branch(branch = new Interest()): Interest {
     this.#branches = [...this.#branches.filter((other) => !other.#isCut), branch];
     return branch;
   }
@@ -44,7 +44,8 @@ export class Interest {
   }
 }
 
-type Watch<Subject> = { observer: Observer<Subject>; subject: Subject; interest: Interest };
+/** `subjects` are the calls that can settle the promise. */
+type Watch<Subject> = { observer: Observer<Subject>; subjects: Subject[]; interest: Interest };
 
 class Watched<Value> extends Promise<Value> {
   declare watch: Watch<unknown>;
@@ -58,9 +59,9 @@ class Watched<Value> extends Promise<Value> {
     return watched(super.then(...reactions), this.use());
   }
 
-  use(): Watch<unknown> {
-    const watch = { ...this.watch, interest: this.watch.interest.branch() };
-    watch.observer.awaited(watch.subject);
+  use(interest?: Interest): Watch<unknown> {
+    const watch = { ...this.watch, interest: this.watch.interest.branch(interest) };
+    for (const subject of watch.subjects) watch.observer.awaited(subject);
     return watch;
   }
 }
@@ -77,17 +78,20 @@ export function watched<Value, Subject>(source: Promise<Value>, watch: Watch<Sub
 type Combinator = (this: unknown, members: Iterable<unknown>) => Promise<unknown>;
 
 function watchRace(list: unknown[], endsAtFailure: boolean, combine: (members: unknown[]) => Promise<unknown>): Promise<unknown> {
-  const watches = list.flatMap((member) => (member instanceof Watched ? [member.use()] : []));
+  const interest = new Interest();
+  const watches = list.flatMap((member) => (member instanceof Watched ? [member.use(interest)] : []));
   const { observer } = watches[0] as Watch<unknown>;
-  const race = { subjects: watches.map(({ subject }) => subject), endsAtFailure, others: list.length - watches.length };
+  const race = { subjects: watches.flatMap(({ subjects }) => subjects), endsAtFailure, others: list.length - watches.length };
   const members = list.map((member) => (member instanceof Watched ? thenUnseen(member) : Promise.resolve(member)));
   const leave = () => void race.others--;
   for (const [index, member] of members.entries()) if (!(list[index] instanceof Watched)) member.then(leave, leave);
   observer.raced(race);
-  return combine(members).finally(() => {
-    for (const { interest } of watches) interest.cut();
+  const outcome = combine(members).finally(() => {
+    interest.cut();
     observer.decided(race);
+    race.subjects.length = 0;
   });
+  return watched(outcome, { observer, subjects: race.subjects, interest });
 }
 
 let isWatching = false;

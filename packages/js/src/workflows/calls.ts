@@ -99,7 +99,7 @@ export class Calls implements Observer<Called> {
     this.open.set(name, call);
     this.calledAt.set(name, call.calledAt);
     this.beginTurn();
-    return watched(promise, { observer: this, subject: call, interest: call.interest });
+    return watched(promise, { observer: this, subjects: [call], interest: call.interest });
   }
 
   /** Must follow each save of an outcome. */
