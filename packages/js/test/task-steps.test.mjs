@@ -24,18 +24,32 @@ function newLimiter() {
   return (work) => new Promise((resolve) => queue.push(() => resolve((async () => work())())) === 1 && drain());
 }
 
-test("the rounds of a step behind a limiter never share a key", async (t) => {
-  const { resultOf, seen } = setUp(t);
+test("rounds that may share a key behind a limiter are a warning in a task, and refused in a workflow", async (t) => {
   for (const turns of [0, 5]) {
-    const limit = newLimiter();
-    const pay = async (job) => {
-      await limit(() => seen.push(job.key("pay")));
-      for (const _ of range(turns)) await nextTurn();
+    const [task, workflow] = [setUp(t), newWorld(t)];
+    const handler = (seen) => (job) => {
+      const limit = newLimiter();
+      const pay = async () => {
+        await limit(() => seen.push(job.key("pay")));
+        for (const _ of range(turns)) await nextTurn();
+      };
+      return Promise.all(range(3).map(() => job.step("pay", pay)));
     };
-    const handler = (job) => Promise.all(range(3).map(() => job.step("pay", () => pay(job))));
-    await assert.rejects(resultOf(handler), { reason: /rounds of a repeated step/ });
+    await task.resultOf(handler([]));
+    assert.match(task.logger.warnings[0], /rounds of a repeated step/);
+    await assert.rejects(workflow.resultOf(handler(workflow.seen)), { reason: /rounds of a repeated step/ });
+    assert.equal(new Set(workflow.seen).size, workflow.seen.length);
   }
-  assert.equal(new Set(seen).size, seen.length);
+});
+
+test("a round may ask for its key again while another round waits for its turn", async (t) => {
+  const handler = (job) => {
+    let queue = Promise.resolve();
+    const payTwice = async () => [job.key("pay"), await nextTurn().then(() => job.key("pay"))];
+    const pay = () => (queue = queue.then(payTwice));
+    return Promise.all(range(3).map(() => job.step("pay", pay)));
+  };
+  assert.equal(new Set((await setUp(t).resultOf(handler)).flat()).size, 3);
 });
 
 test("parallel rounds may each ask for their key again", async (t) => {

@@ -70,8 +70,9 @@ export class Names {
   /**
    * Returns the name of a key, with the number of the current step. A limiter or a pool may run the work of one round in the context
    * of another. That shows when a context is used after its step has ended, or asks again while another round has not asked at all.
+   * Correct code can look the same, so the caller's `doubt` decides what follows.
    */
-  keyName(name: string, hasContext: boolean): string {
+  keyName(name: string, hasContext: boolean, doubt: (error: GiveUp) => void): string {
     const { current } = this;
     const runs = (test: (other: Scope) => boolean) => [...this.#running].some(test);
     checkName(name);
@@ -83,8 +84,8 @@ export class Names {
     const batch = this.#currentBatch();
     const asksAgain = (current.keys.get(name) ?? batch) !== batch;
     current.keys.set(name, batch);
-    if (!this.#running.has(current) && runs(({ suffix }) => suffix !== current.suffix)) throw ambiguousKey(name);
-    if (asksAgain && runs(({ base, keys }) => base === current.base && keys.size === 0)) throw ambiguousKey(name);
+    const isLate = !this.#running.has(current) && runs(({ suffix }) => suffix !== current.suffix);
+    if (isLate || (asksAgain && runs(({ base, keys }) => base === current.base && keys.size === 0))) doubt(ambiguousKey(name));
     return name + current.suffix;
   }
 

@@ -101,7 +101,9 @@ export class Workflow implements Rules {
 
   keyName(name: string, hasContext: boolean): string {
     try {
-      return this.names.keyName(name, hasContext);
+      return this.names.keyName(name, hasContext, (error) => {
+        throw error;
+      });
     } catch (error) {
       if (error instanceof GiveUp) this.#engine.refuse(error);
       throw error;

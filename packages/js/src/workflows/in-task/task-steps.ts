@@ -169,7 +169,7 @@ export class TaskSteps implements Rules {
 
   keyName(name: string, hasContext: boolean): string {
     try {
-      return this.names.keyName(name, hasContext);
+      return this.names.keyName(name, hasContext, ({ message }) => this.#client.warn(`${describe(this.#attempt.claim)}: ${message}`));
     } catch (error) {
       if (error instanceof GiveUp) this.#stop({ error });
       throw error;
