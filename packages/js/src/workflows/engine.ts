@@ -20,6 +20,7 @@ import type { Store } from "./store.js";
 const IDLE_MS_MAX = 60_000;
 const LEAST_DELAY = 0.001;
 const OUTAGE_PAUSE = 5;
+const STALL_MS = 10_000;
 
 type HandlerEnd = { value: unknown } | { error: unknown } | { restart: object };
 
@@ -163,8 +164,22 @@ export class Engine implements Situation {
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
       if (until < Infinity) timer = setTimeout(resolve, Math.min(Math.max(Math.ceil(until - this.inbox.clock), 0), IDLE_MS_MAX));
+      else if (!this.isOver && this.runs.isIdle && !this.#attempt.lost) timer = setTimeout(() => this.#warnOfStall(), STALL_MS);
     });
     clearTimeout(timer);
+  }
+
+  #warnOfStall(): void {
+    this.#warn(
+      `has awaited something other than a step or wait for ${STALL_MS / 1000} s. If that is a limiter or lock around a step, ` +
+        "a suspended workflow never gives it back: use it inside the step's function",
+    );
+  }
+
+  #warn(text: string): void {
+    const warning = `task ${this.#attempt.claim.taskId} ${text}`;
+    this.#client.warn(warning);
+    this.#attempt.log(`[baton: ${warning}]`, "stderr");
   }
 
   async #look(): Promise<void> {
@@ -313,9 +328,7 @@ export class Engine implements Situation {
     const { unread } = this.inbox;
     if (unread.length === 0) return;
     const names = [...new Set(unread.map(({ name }) => `'${name}'`))].join(", ");
-    const warning = `task ${this.#attempt.claim.taskId} ends with ${unread.length} unread message${unread.length > 1 ? "s" : ""}: ${names}`;
-    this.#client.warn(warning);
-    this.#attempt.log(`[baton: ${warning}]`, "stderr");
+    this.#warn(`ends with ${unread.length} unread message${unread.length > 1 ? "s" : ""}: ${names}`);
   }
 }
 
