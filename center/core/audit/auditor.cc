@@ -136,7 +136,7 @@ std::size_t Auditor::memory_bytes() const {
   for (const auto& [id, in] : shards_) {
     bytes += in.finished.memory_bytes() + in.quarantined.memory_bytes() +
              in.delayed.memory_bytes() + in.blocked.memory_bytes() + in.returned.memory_bytes() +
-             in.suspended.memory_bytes();
+             in.suspended.memory_bytes() + in.to_cancel.memory_bytes();
   }
   return bytes;
 }
@@ -307,7 +307,7 @@ void Auditor::check_created(const Transition& transition) {
   using enum TaskState;
   const Cause cause = transition.cause;
   const TaskState to = transition.to;
-  if (to == kClaimed || (to == kDone && in.returned.empty())) return;
+  if (to == kClaimed || (to == kDone && in.returned.empty() && in.to_cancel.empty())) return;
   const std::uint64_t offset = task.offset().value();
   if (cause == Cause::kReplaced && in.returned.contains(offset))
     violated(transition, task, "it was claimed before, so nothing may replace it");
@@ -318,6 +318,9 @@ void Auditor::check_created(const Transition& transition) {
   if (wakes && (task.offset() >= in.known_from || in.returned.contains(offset)) &&
       !in.suspended.contains(offset))
     violated(transition, task, "it was not suspended");
+  const bool was_asked = is_final(to) && in.to_cancel.erase(offset);
+  if (cause == Cause::kCleanedUp && !was_asked && task.offset() >= in.known_from)
+    violated(transition, task, "nobody has requested its cancel");
 
   if (cause == Cause::kSuspended) in.suspended.insert(offset);
   if (to == kReady || is_final(to)) in.suspended.erase(offset);
@@ -337,6 +340,9 @@ void Auditor::check_neighbours(const std::vector<Transition>& all, const Transit
   };
   if (is_news(transition.cause) && state_of(task) == TaskState::kDone)
     violated(transition, task, "it is finished");
+  for (std::uint32_t i = 0; transition.cause == Cause::kCancelRequested && i < transition.count;
+       ++i)
+    shards_[task.shard()].to_cancel.insert(task.offset().value() + i);
   if (transition.cause == Cause::kSignalled) {
     const bool has_come = at != all.begin() && is_news(at[-1].cause) &&
                           at[-1].first.value() + at[-1].count == task.value() + 1;

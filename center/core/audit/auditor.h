@@ -7,7 +7,7 @@
 // - tokens increase across all tasks;
 // - a finished task never changes again, and an acked parent is never granted again;
 // - only a suspended task is woken, and no time to live ends its wait;
-// - a signal wakes a task only as it arrives, and no finished task takes one;
+// - news wake a task only as they arrive, no finished task takes any, and none cleans up unasked;
 // - a replaced task was never claimed, and the same entry creates its replacement;
 // - claims stay within their rates. The archive lacks these, so only a running center checks them.
 //
@@ -118,6 +118,7 @@ class Auditor {
     RunSet blocked;
     RunSet returned;   // unfinished tasks of which the audit has seen a claim end
     RunSet suspended;  // a part of `returned`
+    RunSet to_cancel;  // unfinished tasks that have received a request to cancel
 
     // Returns the set for tasks in `state`, or null if that state has none.
     [[nodiscard]] RunSet* plain(TaskState state) {

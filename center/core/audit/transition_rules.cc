@@ -282,6 +282,7 @@ AttemptEnd attempt_end(const Transition& transition, const Entry& entry) {
 std::string_view act_reason(const Entry& entry, const Transition& transition) {
   switch (transition.cause) {
     case Cause::kCancelled:
+    case Cause::kCancelRequested:
     case Cause::kKilled:
     case Cause::kRedriven:
     case Cause::kDiscarded:

@@ -96,13 +96,14 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
   switch (operation.kind) {
     case OperationKind::kAck:
       if (must_run_again(work.tables, operation)) {
-        requeue(work, slot, Cause::kSuspended, Attempt::kTakenBack);
+        suspend_claim(work, slot, {.task = operation.task, .workflow = operation.workflow});
       } else {
         complete(work, slot, operation);
       }
       return Verdict::kOk;
     case OperationKind::kNack:
-      if (operation.workflow && operation.workflow->cancelled) {
+      if (operation.workflow && operation.workflow->cancelled &&
+          is_to_be_cancelled(work.tables, operation.task)) {
         cancel(work, operation.task, Cause::kCleanedUp, operation.reason);
         return Verdict::kOk;
       }
@@ -272,7 +273,7 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
       take_back_unreachable(work, found.row, sender.manager);
       return {};
     case GiveBackReason::kStepsLost:
-      if (!has_steps(tables, command.task)) break;
+      if (!has_steps(tables, command.task) || tables.workflows.has_pieces(command.task)) break;
       lose_steps(work, command.task);
       return {};
     case GiveBackReason::kDamaged:

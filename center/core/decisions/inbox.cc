@@ -37,11 +37,6 @@ void announce_news(Work& work, TaskId task, const TaskFacts& facts, Cause cause,
     unblock(work, task, Cause::kSignalled);
 }
 
-bool is_to_be_cancelled(const Tables& tables, TaskId task) {
-  const WorkflowRow* workflow = tables.workflows.find(task);
-  return workflow != nullptr && workflow->cancel_requested;
-}
-
 Status check_room(const WorkflowTable& workflows, TaskId task, const Arrival& message) {
   const WorkflowTable::Inbox inbox = workflows.inbox(task);
   if (inbox.messages >= kInboxMessagesMax ||
@@ -56,6 +51,11 @@ Status check_room(const WorkflowTable& workflows, TaskId task, const Arrival& me
 }
 
 }  // namespace
+
+bool is_to_be_cancelled(const Tables& tables, TaskId task) {
+  const WorkflowRow* workflow = tables.workflows.find(task);
+  return workflow != nullptr && workflow->cancel_requested;
+}
 
 bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal) {
   const std::string* value = tables.signals.all().find({task, signal.name});

@@ -42,10 +42,10 @@ void save_piece(Work& work, const TaskRow& row, const ResultPlace& place,
 }  // namespace
 
 bool save_fits(const Tables& tables, const Operation& save) {
-  if (!save.saves_piece()) return !save.checkpoint || !tables.workflows.has_pieces(save.task);
   const std::uint64_t* highest = tables.save_numbers.find(save.task);
   // A late repetition is ignored, whatever has become of the pieces since.
   if (highest != nullptr && save.save_number != 0 && save.save_number <= *highest) return true;
+  if (!save.saves_piece()) return !save.checkpoint || !tables.workflows.has_pieces(save.task);
   return save.checkpoint && save.result && tables.checkpoints.find(save.task) == nullptr &&
          save.workflow->keep <= tables.workflows.pieces(save.task).size();
 }

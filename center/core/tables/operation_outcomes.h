@@ -19,13 +19,13 @@ enum class Verdict : std::uint8_t {
   kNotFound = 3,
   kBadLease = 4,
   kBadOperation = 5,
+  kPiecesDiffer = 6,
   // These are not stored, so a retry executes the operation.
-  kUnknownYet = 6,
-  kTooMany = 7,
-  kForeign = 8,
-  kPiecesDiffer = 9,
+  kUnknownYet = 7,
+  kTooMany = 8,
+  kForeign = 9,
 };
-inline constexpr Verdict kLastStoredVerdict = Verdict::kBadOperation;
+inline constexpr Verdict kLastStoredVerdict = Verdict::kPiecesDiffer;
 
 OperationOutcome to_outcome(OpSeq seq, Verdict verdict);
 constexpr bool is_final(Verdict verdict) { return verdict <= kLastStoredVerdict; }

@@ -31,8 +31,12 @@ const CreatedRun* find_run(const Entry& entry, TaskId task) {
 }
 
 std::string wait_reason(const Operation& suspend) {
-  if (suspend.children) return "waits for its children";
   const std::string delay = baton::to_text(suspend.delay.value_or(Millis(0)));
+  if (suspend.waits_for_news()) {
+    return "the workflow waits" + (suspend.signal.empty() ? "" : " at '" + suspend.signal + "'") +
+           (suspend.delay ? " for up to " + delay : "");
+  }
+  if (suspend.children) return "waits for its children";
   if (suspend.signal.empty()) return "sleeps for " + delay;
   return "waits for the signal '" + suspend.signal + "'" +
          (suspend.delay ? " for up to " + delay : "");

@@ -136,7 +136,7 @@ def test_a_request_to_cancel_wakes_the_workflow(cluster):
     assert cluster.rows("task", "request-cancel", task, "--reason", "returned")[0]["state"] == "ready"
     assert cluster.task(task)["cancel_requested"] is True
     reasons = {row["cause"]: row.get("reason") for row in cluster.rows("task", "history", task)}
-    assert (reasons["suspended"], reasons["cancel_requested"]) == ("waits at 'ship'", "returned")
+    assert (reasons["suspended"], reasons["cancel_requested"]) == ("the workflow waits at 'ship'", "returned")
 
 
 @pytest.mark.cluster(managers=1, tls=True, tls_flags=[*OPTIONAL, *AUTH])
