@@ -239,6 +239,7 @@ struct SharedUse {
   std::size_t keys = 0;
   std::size_t catalog_bytes = 0;
   std::size_t signal_bytes = 0;
+  std::size_t message_bytes = 0;
 };
 
 // Tasks in all queues that wait for an operator or for other tasks.

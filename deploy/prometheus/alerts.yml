@@ -172,6 +172,14 @@ groups:
           summary: "The room for the signals of tasks is 75% full"
           description: "At 256 MiB, new signals are refused. A task keeps its signals until it is done, cancelled or purged from the dead-letter queue."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/sends-refused.html'
+      - alert: BatonMessagesFilling
+        expr: max without (instance) (baton_message_bytes or last_over_time(baton_message_bytes[1m])) > 192 * 1024 * 1024
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The room for the unread messages of workflows is 75% full"
+          description: "At 256 MiB, new messages are refused. A dead workflow keeps its messages until it is redriven or discarded."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/sends-refused.html'
       - alert: BatonAmqpStaleRoutes
         expr: >-
           increase(baton_amqp_dropped_total{reason="stale_routes"}[10m]) > 0

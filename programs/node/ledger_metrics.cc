@@ -41,6 +41,9 @@ void add_totals(MetricList& list, const center::Ledger& ledger) {
              shared.catalog_bytes);
   list.gauge("baton_signal_bytes", "Size of the signals that tasks keep. The limit is 256 MiB.",
              shared.signal_bytes);
+  list.gauge("baton_message_bytes",
+             "Size of the unread messages of workflows. The limit is 256 MiB.",
+             shared.message_bytes);
   list.gauge("baton_idempotency_keys", "Idempotency keys in memory, expired ones too.",
              shared.keys);
   list.gauge("baton_idempotency_keys_used_up",

@@ -57,9 +57,9 @@ Status act_redrive(Work& work, TaskId task, const TaskFacts& facts, bool force) 
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(facts.row);
   row.attempt = row.failures = row.expiries = row.taken_away = 0;
-  if (tables.workflows.has_pieces(task)) {
-    ++tables.workflows.edit(task).redrives;
-    tables.workflows.edit(task).forced = force;
+  if (!tables.workflows[task].pieces.empty()) {
+    ++tables.workflows.rows[task].redrives;
+    tables.workflows.rows[task].forced = force;
   }
   forget_reason(tables, task);
   if (facts.options != kNoSlot) {

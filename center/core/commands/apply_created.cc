@@ -269,6 +269,8 @@ class RunApplier {
     const Family* family = tables.families.families.find(options.parent);
     if (family != nullptr && family->open + family->pending >= kChildrenMax)
       return {ErrorCode::kTooLarge, "its parent has too many children"};
+    if (options.over_limit && queue_of(run) != parent.queue)
+      return invalid("only a child in its parent's queue can be over its limit");
     if (options.awaited && parent.order_key != kNoSlot && queue_of(run) == parent.queue) {
       const bool has_key =
           !options.order_key.empty() || tables.queues[parent.queue].settings.ordered;

@@ -103,7 +103,7 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       return Verdict::kOk;
     case OperationKind::kNack:
       if (operation.workflow && operation.workflow->cancelled &&
-          is_to_be_cancelled(work.tables, operation.task)) {
+          work.tables.workflows[operation.task].cancel_requested) {
         cancel(work, operation.task, Cause::kCleanedUp, operation.reason);
         return Verdict::kOk;
       }
@@ -226,7 +226,7 @@ void apply_one(Work& work, std::uint32_t slot, const Operation& operation,
   }
   outcome.outcomes.push_back(to_outcome(operation.seq, verdict));
   if (verdict == Verdict::kOk && operation.saves_piece())
-    outcome.outcomes.back().news = news_of(work.tables, operation.task);
+    outcome.outcomes.back().news = work.tables.workflows[operation.task].news;
 }
 
 }  // namespace
@@ -273,7 +273,7 @@ SimpleOutcome apply_give_back(Work& work, Sender sender, const GiveBack& command
       take_back_unreachable(work, found.row, sender.manager);
       return {};
     case GiveBackReason::kStepsLost:
-      if (!has_steps(tables, command.task) || tables.workflows.has_pieces(command.task)) break;
+      if (!has_steps(tables, command.task) || !tables.workflows[command.task].pieces.empty()) break;
       lose_steps(work, command.task);
       return {};
     case GiveBackReason::kDamaged:

@@ -20,7 +20,7 @@ Status check_may_run(const Tables& tables, const TaskFacts& facts, const char* w
 
 // Counts the news, and returns its number and time.
 Arrival arrive(Work& work, TaskId task, const std::string& name) {
-  WorkflowRow& workflow = work.tables.workflows.edit(task);
+  WorkflowRow& workflow = work.tables.workflows.rows[task];
   return {.name = name, .number = ++workflow.news, .clock_ms = work.real_ms() + workflow.ahead_ms};
 }
 
@@ -45,17 +45,13 @@ Status check_room(const WorkflowTable& workflows, TaskId task, const Arrival& me
             "the task's inbox is full: it holds 256 unread messages or 256 KiB"};
   }
   if (workflows.has_room_for(message)) return {};
-  return {ErrorCode::kRetryLater,
-          "the cluster is at its limit of 256 MiB of unread messages, or of 2,000,000 messages in "
-          "15 minutes"};
+  return {
+      ErrorCode::kRetryLater,
+      "the cluster is at its limit of 2,000,000 messages in 15 minutes, or of 256 MiB of unread "
+      "messages: redrive or discard dead tasks that have some"};
 }
 
 }  // namespace
-
-bool is_to_be_cancelled(const Tables& tables, TaskId task) {
-  const WorkflowRow* workflow = tables.workflows.find(task);
-  return workflow != nullptr && workflow->cancel_requested;
-}
 
 bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal) {
   const std::string* value = tables.signals.all().find({task, signal.name});
@@ -77,7 +73,7 @@ Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal
   tables.signals.add(task, signal);
   if (work.since(Rules::k8)) {
     Arrival arrival = arrive(work, task, signal.name);
-    tables.workflows.edit(task).signals.push_back(std::move(arrival));
+    tables.workflows.rows[task].signals.push_back(std::move(arrival));
   }
   announce_news(work, task, facts, Cause::kSignal, signal.name);
   return {};
@@ -92,7 +88,7 @@ Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskM
   tables.workflows.forget_ids(work.real_ms());
   if (tables.workflows.knows(id)) return {};
   Status open = check_may_run(tables, facts, "message");
-  if (open.ok() && message.starts && is_to_be_cancelled(tables, task))
+  if (open.ok() && message.starts && tables.workflows[task].cancel_requested)
     open = {ErrorCode::kConflict, "the task is being cancelled, so it would not read the message"};
   if (!open.ok()) {
     if (message.starts) tables.keys.give_up(task);
@@ -102,7 +98,7 @@ Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskM
   Arrival arrival = arrive(work, task, message.name);
   arrival.value = message.value;
   arrival.starts = message.starts;
-  if (message.starts) tables.workflows.edit(task).last_start = arrival.number;
+  if (message.starts) tables.workflows.rows[task].last_start = arrival.number;
   tables.workflows.add_message(task, std::move(arrival));
   tables.workflows.remember(id, work.real_ms() + kMessageIdsKept.count());
   announce_news(work, task, facts, Cause::kMessage, message.name);
@@ -110,10 +106,11 @@ Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskM
 }
 
 Status request_cancel(Work& work, TaskId task, const TaskFacts& facts) {
-  if (facts.state == TaskState::kCancelled || is_to_be_cancelled(work.tables, task)) return {};
+  if (facts.state == TaskState::kCancelled || work.tables.workflows[task].cancel_requested)
+    return {};
   BATON_RETURN_IF_ERROR(check_may_run(work.tables, facts, "request to cancel"));
   arrive(work, task, "");
-  work.tables.workflows.edit(task).cancel_requested = true;
+  work.tables.workflows.rows[task].cancel_requested = true;
   announce_news(work, task, facts, Cause::kCancelRequested, "");
   return {};
 }
@@ -122,15 +119,13 @@ void take_from_inbox(Tables& tables, TaskId task, const WorkflowOptions& save) {
   for (const std::uint64_t number : save.received) tables.workflows.remove_message(task, number);
   for (const std::string& name : save.forget_signals) {
     tables.signals.remove(task, name);
-    std::erase_if(tables.workflows.edit(task).signals,
+    std::erase_if(tables.workflows.rows[task].signals,
                   [&name](const Arrival& signal) { return signal.name == name; });
   }
 }
 
 bool must_run_again(const Tables& tables, const Operation& ack) {
-  if (!ack.workflow || !ack.workflow->news) return false;
-  const WorkflowRow* workflow = tables.workflows.find(ack.task);
-  return workflow != nullptr && workflow->last_start > *ack.workflow->news;
+  return ack.waits_for_news() && tables.workflows[ack.task].last_start > ack.workflow->news;
 }
 
 void pass_cancel_on(Tables& tables, TaskId parent) {

@@ -11,7 +11,6 @@ namespace baton::center {
 
 inline constexpr Millis kMessageIdsKept{15 * 60'000};
 
-bool is_to_be_cancelled(const Tables& tables, TaskId task);
 // Returns true if the task already has this signal with another value.
 bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal);
 // Keeps the signal if it is the task's first of that name. Like the next two, it wakes a task that waits for it.

@@ -13,6 +13,13 @@
 namespace baton::center {
 namespace {
 
+// The time to live and the wait timeout limit only the wait for the work to begin.
+void end_limits_of_start(Tables& tables, const TaskRow& row) {
+  if (row.options == kNoSlot) return;
+  OptionsRow& options = tables.task_options.edit(row.options);
+  options.time_to_live_at_ms = options.wait_timeout_ms = 0;
+}
+
 void save_whole(Work& work, const TaskRow& row, const Operation& save) {
   Tables& tables = work.tables;
   if (save.step) release_children(tables, row.task, row.token);
@@ -29,11 +36,13 @@ void save_whole(Work& work, const TaskRow& row, const Operation& save) {
 void save_piece(Work& work, const TaskRow& row, const ResultPlace& place,
                 const WorkflowOptions& options) {
   Tables& tables = work.tables;
-  const std::vector<Piece>& pieces = tables.workflows.pieces(row.task);
+  std::vector<Piece>& pieces = tables.workflows.rows[row.task].pieces;
   const std::size_t keep = options.keep.value_or(0);
   for (std::size_t i = keep; i < pieces.size(); ++i) work.see_freed(pieces[i].place);
-  tables.workflows.add_piece(row.task, keep, {place, row.token});
-  tables.workflows.edit(row.task).forced = false;
+  pieces.resize(keep);
+  pieces.push_back({place, row.token});
+  end_limits_of_start(tables, row);
+  tables.workflows.rows[row.task].forced = false;
   if (options.children_read) release_children(tables, row.task, row.token);
   if (options.cancel_children) pass_cancel_on(tables, row.task);
   take_from_inbox(tables, row.task, options);
@@ -45,9 +54,9 @@ bool save_fits(const Tables& tables, const Operation& save) {
   const std::uint64_t* highest = tables.save_numbers.find(save.task);
   // A late repetition is ignored, whatever has become of the pieces since.
   if (highest != nullptr && save.save_number != 0 && save.save_number <= *highest) return true;
-  if (!save.saves_piece()) return !save.checkpoint || !tables.workflows.has_pieces(save.task);
+  if (!save.saves_piece()) return !save.checkpoint || tables.workflows[save.task].pieces.empty();
   return save.checkpoint && save.result && tables.checkpoints.find(save.task) == nullptr &&
-         save.workflow->keep <= tables.workflows.pieces(save.task).size();
+         save.workflow->keep <= tables.workflows[save.task].pieces.size();
 }
 
 void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
@@ -84,11 +93,7 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   TaskRow& row = tables.rows.edit(slot);
   if (is_gone(tables, row)) return requeue(work, slot, Cause::kSuspended, Attempt::kTakenBack);
   row.last_end = LastEnd::kPostponed;
-  if (row.options != kNoSlot) {
-    // These two limit only the wait for the work to begin.
-    OptionsRow& options = tables.task_options.edit(row.options);
-    options.time_to_live_at_ms = options.wait_timeout_ms = 0;
-  }
+  end_limits_of_start(tables, row);
   const std::int64_t until_ms =
       suspend.delay ? work.real_ms() + suspend.delay->count() : Suspension::kNoEnd;
   Suspension wait{until_ms, suspend.signal};
@@ -106,7 +111,7 @@ void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
 void skip_wait(Work& work, TaskId task) {
   const Suspension* wait = work.tables.suspensions.find(task);
   if (wait == nullptr || !wait->for_news) return;
-  work.tables.workflows.edit(task).ahead_ms +=
+  work.tables.workflows.rows[task].ahead_ms +=
       std::max<std::int64_t>(wait->until_ms - work.real_ms(), 0);
 }
 

@@ -144,6 +144,8 @@ class Explainer {
               "', which keeps its checkpoint, is away: it";
         hint.clear();
       } else if (tables_.rows[facts_.row].last_end == LastEnd::kPostponed) {
+        if (view_.checkpoint_pieces != 0)
+          hint = ", or because a worker of 0.4.0 asked for it" + hint;
         return {ExplainCode::kDelayed, "it is postponed for another " + in_time(view_.ready_in) +
                                            " by its consumer, whose log may say why" + hint};
       }

@@ -149,7 +149,7 @@ QueuePage Ledger::list_queues(std::string_view prefix, std::string_view cursor,
 
 SharedUse Ledger::shared_use() const {
   return {tables_->queues.by_name().size(), tables_->keys.size(), tables_->catalog.bytes(),
-          tables_->signals.bytes()};
+          tables_->signals.bytes(), tables_->workflows.message_bytes()};
 }
 
 std::size_t Ledger::count_queues() const {

@@ -10,14 +10,13 @@ namespace baton::center {
 
 std::vector<Piece> Ledger::checkpoint_pieces(TaskId task) const {
   const Checkpoint* whole = tables_->checkpoints.find(task);
-  if (whole == nullptr) return tables_->workflows.pieces(task);
+  if (whole == nullptr) return tables_->workflows[task].pieces;
   return {{whole->place, whole->token}};
 }
 
 WorkflowInfo Ledger::workflow(TaskId task, Millis later) const {
   const Tables& tables = *tables_;
-  const WorkflowRow* found = tables.workflows.find(task);
-  const WorkflowRow row = found == nullptr ? WorkflowRow() : *found;
+  const WorkflowRow& row = tables.workflows[task];
   WorkflowInfo info{.clock_ms = tables.counters.real_ms + later.count() + row.ahead_ms,
                     .news = row.news,
                     .messages = tables.workflows.messages(task),

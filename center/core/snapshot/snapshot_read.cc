@@ -141,7 +141,7 @@ class SnapshotLoader {
       case SnapshotSection::kDeathNotices:
         return read_into(ar, t_.death_notices);
       case SnapshotSection::kWorkflows:
-        return read_workflow(ar);
+        return read_into(ar, t_.workflows.rows);
       case SnapshotSection::kMessages:
         return read_message(ar);
       case SnapshotSection::kMessageIds:
@@ -339,14 +339,6 @@ class SnapshotLoader {
     auto [key, value] = ar.read<SignalTable::Key, std::string>();
     if (!ar.ok() || t_.signals.has(key.first, key.second)) return false;
     t_.signals.add(key.first, {key.second, value});
-    return true;
-  }
-
-  bool read_workflow(SnapshotReader& ar) {
-    auto [task, row] = ar.read<TaskId, WorkflowRow>();
-    if (!ar.ok() || t_.workflows.find(task) != nullptr || row.pieces.size() > kCheckpointPiecesMax)
-      return false;
-    t_.workflows.restore(task, std::move(row));
     return true;
   }
 

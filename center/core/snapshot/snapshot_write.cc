@@ -321,7 +321,7 @@ class LedgerSnapshot::Pages {
     add_map(SnapshotSection::kSparedDead, t_.families.spared);
     add_map(SnapshotSection::kToReconsider, t_.families.to_reconsider);
     add_map(SnapshotSection::kDeathNotices, t_.death_notices);
-    add_map(SnapshotSection::kWorkflows, t_.workflows.rows());
+    add_map(SnapshotSection::kWorkflows, t_.workflows.rows);
     add_map(SnapshotSection::kMessages, t_.workflows.all_messages());
     add_map(SnapshotSection::kMessageIds, t_.workflows.id_ends());
     add_map(SnapshotSection::kCancelRequests, t_.workflows.to_cancel);

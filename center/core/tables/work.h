@@ -73,8 +73,7 @@ struct Work {
   void see_checkpoint_freed(TaskId task) {
     if (const auto* saved = tables.checkpoints.empty() ? nullptr : tables.checkpoints.find(task))
       see_freed(saved->place);
-    if (const WorkflowRow* workflow = tables.workflows.find(task))
-      for (const Piece& piece : workflow->pieces) see_freed(piece.place);
+    for (const Piece& piece : tables.workflows[task].pieces) see_freed(piece.place);
   }
   void see_payloads_freed(TaskId first, std::uint32_t count, std::uint64_t bytes) {
     const std::uint64_t at = first.offset().value();

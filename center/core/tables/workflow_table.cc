@@ -4,6 +4,7 @@ namespace baton::center {
 namespace {
 
 constexpr int kIdsForgottenAtOnce = 8;
+constexpr std::size_t kUsualPieces = 4;
 
 // Decisions depend on this, so the overhead is the same on every platform. A message without a value
 // belongs to a finished task, and counts towards its queue's keep_bytes instead.
@@ -13,27 +14,14 @@ std::size_t bytes_of_message(const Arrival& message) {
 
 }  // namespace
 
-void WorkflowTable::add_piece(TaskId task, std::size_t keep, const Piece& piece) {
-  std::vector<Piece>& saved = rows_[task].pieces;
-  pieces_ = pieces_ - saved.size() + keep + 1;
-  saved.resize(keep);
-  saved.push_back(piece);
-}
-
-const std::vector<Piece>& WorkflowTable::pieces(TaskId task) const {
-  static const std::vector<Piece> kNone;
-  const WorkflowRow* row = find(task);
-  return row == nullptr ? kNone : row->pieces;
-}
-
 std::uint64_t WorkflowTable::piece_bytes(TaskId task) const {
   std::uint64_t bytes = 0;
-  for (const Piece& piece : pieces(task)) bytes += piece.place.bytes;
+  for (const Piece& piece : (*this)[task].pieces) bytes += piece.place.bytes;
   return bytes;
 }
 
 const Piece* WorkflowTable::find_piece(TaskId task, ShardId shard, Lsn lsn, Token token) const {
-  for (const Piece& piece : pieces(task)) {
+  for (const Piece& piece : (*this)[task].pieces) {
     if (piece.place.shard == shard && piece.place.lsn == lsn && (!token || piece.token == token))
       return &piece;
   }
@@ -89,31 +77,25 @@ void WorkflowTable::forget_ids(std::int64_t now_ms) {
 }
 
 void WorkflowTable::end(TaskId task) {
-  if (find(task) == nullptr) return;
+  if (&(*this)[task] == &kBlank) return;
   for (Arrival& message : messages(task)) {
     remove_message(task, message.number);
     message.value = std::string();
     add_message(task, std::move(message));
   }
-  rows_[task].signals = {};
-  rows_[task].cancel_requested = false;
+  rows[task].signals = {};
+  rows[task].cancel_requested = false;
 }
 
 void WorkflowTable::forget(TaskId task) {
-  if (find(task) == nullptr) return;
+  if (&(*this)[task] == &kBlank) return;
   for (const Arrival& message : messages(task)) remove_message(task, message.number);
-  pieces_ -= pieces(task).size();
-  rows_.erase(task);
-}
-
-void WorkflowTable::restore(TaskId task, WorkflowRow row) {
-  pieces_ += row.pieces.size();
-  rows_.insert(task, std::move(row));
+  rows.erase(task);
 }
 
 std::size_t WorkflowTable::memory_bytes() const {
-  return rows_.memory_bytes() + pieces_ * sizeof(Piece) + messages_.memory_bytes() +
-         message_bytes_ + ids_.memory_bytes() + id_ends_.memory_bytes();
+  return rows.memory_bytes() + rows.size() * kUsualPieces * sizeof(Piece) +
+         messages_.memory_bytes() + message_bytes_ + ids_.memory_bytes() + id_ends_.memory_bytes();
 }
 
 }  // namespace baton::center

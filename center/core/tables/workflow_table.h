@@ -41,18 +41,11 @@ class WorkflowTable {
     std::size_t bytes = 0;
   };
 
-  [[nodiscard]] const WorkflowRow* find(TaskId task) const {
-    return rows_.empty() ? nullptr : rows_.find(task);
+  // Returns a blank row if the task has none.
+  const WorkflowRow& operator[](TaskId task) const {
+    const WorkflowRow* row = rows.empty() ? nullptr : rows.find(task);
+    return row == nullptr ? kBlank : *row;
   }
-  // Makes the row if there is none. Only add_piece() may change its pieces.
-  WorkflowRow& edit(TaskId task) { return rows_[task]; }
-  // Keeps the first `keep` pieces, and appends one. REQUIRES: the task has that many.
-  void add_piece(TaskId task, std::size_t keep, const Piece& piece);
-  [[nodiscard]] bool has_pieces(TaskId task) const {
-    const WorkflowRow* row = find(task);
-    return row != nullptr && !row->pieces.empty();
-  }
-  [[nodiscard]] const std::vector<Piece>& pieces(TaskId task) const;
   [[nodiscard]] std::uint64_t piece_bytes(TaskId task) const;
   // Returns the task's piece at this place, or null. With a token, only that claim's pieces count.
   [[nodiscard]] const Piece* find_piece(TaskId task, ShardId shard, Lsn lsn,
@@ -75,23 +68,23 @@ class WorkflowTable {
   void end(TaskId task);
   void forget(TaskId task);
 
+  [[nodiscard]] std::size_t message_bytes() const { return message_bytes_; }
   [[nodiscard]] std::size_t memory_bytes() const;
 
   // ---- snapshots ----
-  [[nodiscard]] const PagedMap<TaskId, WorkflowRow>& rows() const { return rows_; }
   [[nodiscard]] const PagedMap<MessageKey, Arrival>& all_messages() const { return messages_; }
   [[nodiscard]] const IdEnds& id_ends() const { return id_ends_; }
-  void restore(TaskId task, WorkflowRow row);
 
+  PagedMap<TaskId, WorkflowRow> rows;
   // Children whose parent has passed a request to cancel on, until an entry has room for them.
   PagedSet<TaskId> to_cancel;
 
  private:
-  PagedMap<TaskId, WorkflowRow> rows_;
+  static inline const WorkflowRow kBlank{};
+
   PagedMap<MessageKey, Arrival> messages_;
   PagedSet<MessageId> ids_;
   IdEnds id_ends_;  // real time
-  std::size_t pieces_ = 0;
   std::size_t message_bytes_ = 0;
 };
 

@@ -92,10 +92,13 @@ void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState sta
                   const ResultPlace& result) {
   forget_life(work.tables, task);
   // A task that is forgotten looks whole, so a killed writer or an unread message counts as a result.
-  const bool has_result = result || work.tables.logs.kept_bytes(task) > 0 ||
-                          work.tables.workflows.inbox(task).messages > 0 ||
+  const bool has_unread = work.tables.workflows.inbox(task).messages > 0;
+  const bool has_result = result || has_unread || work.tables.logs.kept_bytes(task) > 0 ||
                           (facts.row != kNoSlot && work.tables.rows[facts.row].writer_killed);
-  const bool stays = keeps_row(work.tables.queues[facts.queue].settings, cause, has_result);
+  const QueueSettings& settings = work.tables.queues[facts.queue].settings;
+  const bool stays = has_unread && cause == Cause::kDeadTooLong
+                         ? settings.keep != KeepFinished::kNone
+                         : keeps_row(settings, cause, has_result);
   if (keep_for_parent(work.tables, task, facts, stays) || stays)
     return keep_finished_row(work, make_row(work, task, facts), state, cause, result);
   forget_task(work, task, facts.row, state);

@@ -24,7 +24,8 @@ TaskState suspended_state(const Tables& tables, TaskId task, const Suspension& w
     const Family* family = tables.families.families.find(task);
     if (family == nullptr || family->open + family->pending == 0) return TaskState::kReady;
   }
-  if (wait.for_news ? news_of(tables, task) > wait.news : tables.signals.has(task, wait.signal))
+  if (wait.for_news ? tables.workflows[task].news > wait.news
+                    : tables.signals.has(task, wait.signal))
     return TaskState::kReady;
   if (wait.until_ms == Suspension::kNoEnd) return TaskState::kBlocked;
   return wait.until_ms > tables.counters.real_ms ? TaskState::kDelayed : TaskState::kReady;

@@ -142,13 +142,7 @@ bool is_overtaken(const Tables& tables, TaskId task, const TaskFacts& facts);
 
 inline bool has_steps(const Tables& tables, TaskId task) {
   const Checkpoint* saved = tables.checkpoints.find(task);
-  return saved != nullptr ? saved->has_steps : tables.workflows.has_pieces(task);
-}
-
-// Returns how many signals, messages and requests to cancel the task has received from Rules::k8 on.
-inline std::uint64_t news_of(const Tables& tables, TaskId task) {
-  const WorkflowRow* workflow = tables.workflows.find(task);
-  return workflow == nullptr ? 0 : workflow->news;
+  return saved != nullptr ? saved->has_steps : !tables.workflows[task].pieces.empty();
 }
 
 // Returns after how many failures the task is dead.

@@ -71,13 +71,11 @@ void add_sides(const Tables& tables, TaskId task, TaskView& view) {
     view.checkpoint_token = saved->token;
     view.has_steps = saved->has_steps;
   }
-  if (const WorkflowRow* workflow = tables.workflows.find(task); workflow != nullptr) {
-    view.checkpoint_pieces = static_cast<std::uint32_t>(workflow->pieces.size());
-    view.checkpoint_bytes += static_cast<std::uint32_t>(tables.workflows.piece_bytes(task));
-    view.has_steps |= !workflow->pieces.empty();
-    view.unread_messages = tables.workflows.inbox(task).messages;
-    view.cancel_requested = workflow->cancel_requested;
-  }
+  view.checkpoint_pieces = static_cast<std::uint32_t>(tables.workflows[task].pieces.size());
+  view.checkpoint_bytes += static_cast<std::uint32_t>(tables.workflows.piece_bytes(task));
+  view.has_steps |= view.checkpoint_pieces != 0;
+  view.unread_messages = tables.workflows.inbox(task).messages;
+  view.cancel_requested = tables.workflows[task].cancel_requested;
   if (const Suspension* wait = tables.suspensions.find(task); wait != nullptr) {
     view.suspended = true;
     (wait->for_news ? view.waits_at : view.waits_for_signal) = wait->signal;
@@ -146,8 +144,7 @@ void add_grant(const Tables& tables, const Session& session, const TaskRow& row,
     if (session.bearer && tables.counters.rules >= Rules::k8)
       grant.attempt_limit =
           attempt_limit_of(limits_of(tables, row), tables.queues[row.queue].settings);
-    if (const WorkflowRow* workflow = tables.workflows.find(row.task); workflow != nullptr)
-      grant.checkpoint_pieces = static_cast<std::uint32_t>(workflow->pieces.size());
+    grant.checkpoint_pieces = static_cast<std::uint32_t>(tables.workflows[row.task].pieces.size());
   }
   if (tables.checkpoints.empty() && tables.progress.empty()) return;
   if (const Checkpoint* saved = tables.checkpoints.find(row.task); saved != nullptr) {

@@ -270,8 +270,8 @@ void identify_claim(Tables& tables, const TaskFacts& facts, std::uint32_t line, 
     step.token = tables.counters.newest_token();
     step.session = tables.sessions[tables.lines[line].session].id;
     step.from_checkpoint =
-        tables.counters.rules >= Rules::k5 &&
-        (tables.checkpoints.find(step.first) != nullptr || tables.workflows.has_pieces(step.first));
+        tables.counters.rules >= Rules::k5 && (tables.checkpoints.find(step.first) != nullptr ||
+                                               !tables.workflows[step.first].pieces.empty());
   }
 }
 

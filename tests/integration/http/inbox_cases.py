@@ -1,6 +1,7 @@
 """The cases of api_test.py for what `app.workflow` uses: checkpoints in pieces, messages, requests to cancel and the task's clock."""
 import pytest
 
+from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.http.checked_api import assert_has_fields
 from tests.integration.http.worker_cases import on, operate
 from tests.integration.http.workflow_cases import post_bytes
@@ -146,6 +147,7 @@ def test_a_request_to_cancel_reaches_the_children_that_exist_and_ends_as_cancell
     child = {"parent": task, "parentToken": claim["token"], "overLimit": True}
     first = b.make("family", **child)
     a("POST /tasks", {"queue": "family", "overLimit": True}, 400)
+    a("POST /tasks", {"queue": "strangers", **child}, 400)
     assert b("POST /actions", {"action": "request-cancel", "taskIds": [task]})["tasks"][0]["state"] == "claimed"
     assert operate(a, on(claim, "checkpoint", keep=0, checkpoint="x", cancelChildren=True, childrenRead=True)) == ["ok"]
     second = b.make("family", **child)
@@ -181,3 +183,22 @@ def test_a_message_that_would_start_the_task_is_not_lost_at_its_end(a, b, keep):
     b(f"POST /tasks/{task}/messages/add?starts=true&id=3", status=409)
     assert a("POST /tasks", {"queue": queue, "requestId": "cart"}, 200)["taskId"] == successor != task
     b(f"POST /tasks/{task}/request-cancel", status=409)
+
+
+@two_managers
+def test_the_time_to_live_ends_with_the_first_piece(a):
+    task = a.make("mortal", ttl="1h")
+    claim = take(a, "mortal")
+    a(f"POST {claim['url']}/checkpoint", {"keep": 0, "checkpoint": "charged"})
+    a(f"POST {claim['url']}/release", {"started": False})
+    assert_has_fields(a(f"GET /tasks/{task}"), {"state": "ready", "expiresIn": None})
+
+
+@two_managers
+def test_a_dead_task_that_expires_still_lists_its_unread_messages(a):
+    task = a.make("expiring")
+    a(f"POST /tasks/{task}/messages/add")
+    a(f"POST /tasks/{task}/kill")
+    a("PATCH /queues/expiring", {"discardDeadAfter": "1s"})
+    await_condition(lambda: a(f"GET /tasks/{task}")["state"] == "cancelled", PATIENCE, "it has expired")
+    assert inbox_of(a, task) == [("add", "no value")]

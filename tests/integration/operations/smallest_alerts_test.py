@@ -91,6 +91,7 @@ CASES = [
     *lasting("BatonKeysUsedUp", "baton_idempotency_keys_used_up", 0, 1, 0),
     *lasting("BatonCatalogFilling", "baton_catalog_bytes", 48 * MIB, 48 * MIB + 1, 10),
     *lasting("BatonSignalsFilling", "baton_signal_bytes", 192 * MIB, 192 * MIB + 1, 10),
+    *lasting("BatonMessagesFilling", "baton_message_bytes", 192 * MIB, 192 * MIB + 1, 10),
     *counted_once("BatonAmqpStaleRoutes", STALE_ROUTES, {})[:2],
     Case("BatonAmqpStaleRoutes", "one event before the first scrape of a manager that has just started, unlike one that has run for long",
          {STALE_ROUTES % "a": "_x20 1x30", 'process_start_time_seconds{instance="a"}': "_x20 $x30"}, 1170, 0),
