@@ -38,8 +38,8 @@ Permit changing(const v1::ScheduleChange& change) {
 }
 
 // A query with a token is answered only while that claim is current, so a worker may ask it too.
-RightSet or_holder(RightSet readers, const auto& query) {
-  return query.token() == 0 ? readers : static_cast<RightSet>(readers | kConsume);
+RightSet look_or_hold(const auto& query) {
+  return query.token() == 0 ? kLook : static_cast<RightSet>(kLook | kConsume);
 }
 
 std::string_view purpose_of(const v1::BackupRequest& request) {
@@ -72,8 +72,8 @@ Permit permit_for(const v1::Query& r) {
     case Q::kTaskWait:       return {"wait for a task",      kLook | kProduce, kTask};
     case Q::kTaskResult:     return {"read a result",        kResultReaders,   kTask};
     case Q::kTaskPayload:    return {"read a payload",       kLook,            kTask};
-    case Q::kTaskCheckpoint: return {"read a checkpoint",    or_holder(kLook, r.task_checkpoint()), kTask};
-    case Q::kTaskWorkflow:   return {"read an inbox",        or_holder(kResultReaders, r.task_workflow()), kTask};
+    case Q::kTaskCheckpoint: return {"read a checkpoint",    look_or_hold(r.task_checkpoint()), kTask};
+    case Q::kTaskWorkflow:   return {"read an inbox",        look_or_hold(r.task_workflow()), kTask};
     case Q::kTaskHistory:    return {"read a history",       kLook,            kTask};
     case Q::kTaskExplain:    return {"have a task explained", kLook,           kTask};
     case Q::kTaskLog:        return {"read a log",           kLook,            kTask};
