@@ -90,11 +90,16 @@ class WithUnreadWarning final : public TaskIds {
   WithUnreadWarning(Query& query, TaskId task) : query_(query), task_(task) {}
 
   void next(std::size_t /*max*/, Done done) override {
-    if (!std::exchange(supplied_, true))
-      return query_.loop().post([this, done = std::move(done)] { done(std::vector{task_}); });
     query_.admin().task(task_, std::min<Duration>(query_.timeout(), std::chrono::seconds(1)),
-                        [done = std::move(done)](const Result<client::TaskInfo>& info) {
-                          if (info.ok()) warn_of_unread_messages(info.value());
+                        [this, done = std::move(done)](const Result<client::TaskInfo>& found) {
+                          client::TaskInfo info = found.ok() ? found.value() : client::TaskInfo();
+                          if (!unread_) {
+                            unread_ = info.unread_messages;
+                            return done(std::vector{task_});
+                          }
+                          // The action may have dropped the task's details.
+                          if (info.queue.empty()) info.unread_messages = *unread_;
+                          warn_of_unread_messages(info);
                           done(std::vector<TaskId>());
                         });
   }
@@ -102,13 +107,14 @@ class WithUnreadWarning final : public TaskIds {
  private:
   Query& query_;
   const TaskId task_;
-  bool supplied_ = false;
+  std::optional<std::uint32_t> unread_;  // before the action
 };
 
 std::unique_ptr<TaskIds> ids_to_act_on(Query& query, TaskAction action,
                                        const ActionOptions& options) {
   // For many tasks, the warning would need a request for each.
-  if (action != TaskAction::kCancel || names_many(options.ids) || options.flags.dry_run)
+  if ((action != TaskAction::kCancel && action != TaskAction::kDiscard) ||
+      names_many(options.ids) || options.flags.dry_run)
     return make_named_ids(query.loop(), options.ids);
   return std::make_unique<WithUnreadWarning>(query, parse_task_id(options.ids.front()).value());
 }

@@ -114,6 +114,11 @@ def test_messages_queue_up_and_those_left_unread_are_warned_of(cluster):
     assert cluster.task(task)["messages"] == [{"name": "item"}] * 4
     cluster.baton("task", "message", task, "late", code=4)
 
+    discarded = begin(cluster, "discarded", HEADER)
+    cluster.baton("task", "message", discarded["taskId"], "item")
+    assert operate(cluster.door(), discarded, "fail", dead=True) == 200
+    assert "is cancelled with 1 unread message" in cluster.run("task", "discard", discarded["taskId"])[2]
+
 
 def test_a_task_is_found_by_its_key_and_says_when_it_ignores_a_signal(cluster):
     task = cluster.baton("produce", "-q", "keyed", "--key", "order-7", stdin="x\n").strip()
@@ -143,7 +148,7 @@ def test_a_request_to_cancel_wakes_the_workflow(cluster):
 def test_show_works_without_the_right_to_read_steps_or_messages(cluster):
     task = begin(cluster, "secret", HEADER + line(record("ship", "begun")))["taskId"]
     cluster.baton("task", "message", task, "item")
-    for right, parts in (("look", {"steps", "messages"}), ("produce", {"steps_error", "messages"}),
+    for right, parts in (("look", {"steps", "messages"}), ("produce", {"steps_error", "messages_error"}),
                          ("consume", {"steps_error", "messages_error"})):
         cluster.security.add_user(right, f"{right}:secret")
         shown = json.loads(subprocess.check_output(cluster.security.command_of(right, "task", "show", task, "-o", "json"), timeout=60))
