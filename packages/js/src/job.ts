@@ -4,7 +4,7 @@ import type { Attempt } from "./running/attempt.js";
 import { type Context, currentContext } from "./running/context.js";
 import type { HandlerSends } from "./running/handler-sends.js";
 import type { Run, WaitOptions } from "./sending/run.js";
-import { type Call, mergeOptions, overLimitFor, type SendOptions } from "./sending/task.js";
+import { type Call, mergeOptions, type SendOptions } from "./sending/task.js";
 import { BatonError, type Duration, invalid } from "./values/errors.js";
 import type { IfKnown, Json } from "./values/json.js";
 import { checkName, digestOf } from "./values/values.js";
@@ -119,8 +119,7 @@ export class Job {
   spawn<Result>(call: Call<Result>, options: SendOptions = {}): Promise<Run<Result>> {
     try {
       const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
-      const merged = mergeOptions(call.options, { ...options, parent });
-      const child = { ...call, options: { ...merged, ...(parent && overLimitFor(this.#attempt.claim, merged)) } };
+      const child = { ...call, options: mergeOptions(call.options, { ...options, parent }) };
       return (this.#state.rules?.spawn(child) ?? this.#client.send([child]).then(([run]) => run)) as Promise<Run<Result>>;
     } catch (error) {
       return Promise.reject(error);

@@ -94,9 +94,10 @@ withCluster("the recovery of a workflow", (it) => {
         return pids;
       };
       await request("PATCH", `/queues/${queue}`, { onUncertain: "hold" });
-      const run = await app[method]("flow", { queue, maxTotalAttempts: 1 }, (_, job) => row(job, -1)).send();
+      const run = await app[method]("flow", { queue, maxTotalAttempts: 1, ttl: "1h" }, (_, job) => row(job, -1)).send();
       const running = workerOf(world, method, row);
       await once(running.child, "exit");
+      assert.equal((await run.info()).expiresIn, undefined);
       const { pid } = running.child;
       assert.deepEqual(await result(run), [pid, pid, process.pid, process.pid, process.pid]);
     });

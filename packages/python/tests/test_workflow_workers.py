@@ -112,9 +112,10 @@ def test_a_stopping_worker_hands_over_between_two_steps(program, kind):
                 number += 1
             return job.attempt
     ''')
-    worker, run = program.work("--drain", "1h"), program.send("row")
+    worker, run = program.work("--drain", "1h"), program.send("row", ttl="1h")
     program.await_notes("ran", 3)
     stop(worker)
+    assert "expiresIn" not in run.info()
     (program.folder / "enough").touch()
     program.work()
     assert run.result(PATIENCE) == 1

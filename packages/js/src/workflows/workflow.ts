@@ -3,7 +3,7 @@ import { AsyncResource } from "node:async_hooks";
 import type { Attempt } from "../running/attempt.js";
 import { endingOfError } from "../running/endings.js";
 import type { Run, WaitOptions } from "../sending/run.js";
-import type { Call, Schema } from "../sending/task.js";
+import { type Call, overLimitFor, type Schema } from "../sending/task.js";
 import { BatonError, type Duration, GiveUp, invalid, type Postpone } from "../values/errors.js";
 import type { Kind } from "../values/journal.js";
 import { describe, type Ending } from "../values/records.js";
@@ -163,7 +163,9 @@ export class Workflow implements Rules {
       return this.step(`spawn ${name}`, async () => (await this.spawn(child)).id).then((id) => this.#client.run(id as string));
     }
     const uid = scope && { uid: digestOf([this.#engine.keyOf(scope.name), String(scope.children++), name, JSON.stringify(input)]) };
-    return this.#client.send([{ ...child, options: { ...options, ...uid } }]).then(([run]) => run as Run);
+    return this.#client
+      .send([{ ...child, options: { ...options, ...uid, ...(scope && overLimitFor(this.#attempt.claim, options)) } }])
+      .then(([run]) => run as Run);
   }
 
   restart(input: object): Promise<never> {

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Generic, Protocol, TypeVar, runtime_checkable
 
-from ..errors import BatonError
 from ..values import Object, encode
 from ..values.typed import Reader
 from .parameters import POSITIONAL_HEADER
@@ -21,15 +19,6 @@ class Parent(Protocol):
     """The job of a running task, as far as its children need it."""
     id: str
     token: str
-
-
-def child_fields(parent: Parent, queue: str) -> Object:
-    """Parents that fill a limited queue must leave room for their children. A cluster that gives no uid does not know that field."""
-    fields: Object = {"parent": parent.id, "parentToken": parent.token}
-    with suppress(BatonError):
-        if getattr(parent, "queue", None) == queue and getattr(parent, "uid", None):
-            fields["overLimit"] = True
-    return fields
 
 
 @dataclass
@@ -60,7 +49,10 @@ class Call(Generic[R]):
 
     def as_child(self, parent: Parent, with_completion: bool, **fields: object) -> Call[R]:
         options = {"parent": parent, "with_completion": with_completion}
-        return self.copy(options, **child_fields(parent, self.queue), withCompletion=with_completion, **fields)
+        # Workflows that fill a limited queue must not block their children. Those have a uid, if the cluster knows the option.
+        if "uid" in fields and getattr(parent, "queue", None) == self.queue:
+            fields["overLimit"] = True
+        return self.copy(options, parent=parent.id, parentToken=parent.token, withCompletion=with_completion, **fields)
 
     def encode(self) -> bytes:
         headers = {**self.headers, POSITIONAL_HEADER: " ".join(self._positional)} if self._positional else self.headers

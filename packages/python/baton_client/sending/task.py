@@ -16,7 +16,7 @@ from ..errors import BatonError, invalid
 from ..transport.cluster import pause_after
 from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
 from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
-from .call import Call, Parent, R, child_fields
+from .call import Call, Parent, R
 from .message import Message
 from .parameters import Parameters
 from .run import Run
@@ -103,7 +103,7 @@ def to_fields(options: Mapping[str, Any]) -> Object:
             if None in fields["after"]:
                 raise invalid("the option after needs ids, and a run that was sent with tx has no id until it is found by its key")
         elif name == "parent" and isinstance(value, Parent):
-            fields.update(child_fields(value, options.get("queue") or "default"))
+            fields.update(parent=value.id, parentToken=value.token)
         else:
             expected = {"headers": "a dictionary of strings", "parent": "a job"}
             raise invalid(f"the option {name} must be {expected[name]}, not {value!r}")

@@ -12,7 +12,7 @@ import { nextTurn, sleep } from "../../values/timers.js";
 import { checkOptions, isRecord, STORED_BYTES_MAX, secondsLeft } from "../../values/values.js";
 import { readRound, rereadFailed, sendRound } from "../children.js";
 import { Names } from "../names.js";
-import { type Step as Argument, type Client, checkAction, copyOfMail, HAND_OVER, type Rules, warnOfLateStep } from "../rules.js";
+import { type Step as Argument, type Client, checkAction, copyOfMail, type Rules, warnOfLateStep } from "../rules.js";
 import { tolerated } from "../unhandled.js";
 import { StepErrors } from "./step-errors.js";
 import { type Gather, type Step, Steps } from "./steps.js";
@@ -102,10 +102,8 @@ export class TaskSteps implements Rules {
     }
     if ("error" in this.#verdict) throw this.#verdict.error;
     this.#errors.keep();
-    if ("isStopping" in this.#verdict) {
-      if (this.#steps.version > this.#savedVersion) await this.#attempt.store(this.#steps.toFields());
-      return HAND_OVER;
-    }
+    // A suspension ends the time to live, which a plain release would not.
+    if ("isStopping" in this.#verdict) return { op: "release", delay: 0.001, ...this.#steps.toFields() };
     this.#steps.put(this.#verdict.step);
     return { op: "release", ...this.#verdict.wait, ...this.#steps.toFields() };
   }

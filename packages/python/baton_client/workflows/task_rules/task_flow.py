@@ -22,7 +22,6 @@ from ...sending.call import Call, Parent
 from ...sending.handler_sends import handler_sends, postpones_for_memory
 from ...transport.waiting import ASYNC, Waiter
 from ...values import MIB, Duration, Object, seconds_left, wall_ms
-from ...worker import UNSTARTED
 from ..children import child_failed, read_round, reread_failed, send_round
 from ..flow import Flow, Pause, has_left_wait_for, inside_step, needs_async, unsaved
 from .step_errors import StepErrors
@@ -97,10 +96,7 @@ class TaskFlow(Flow):
         self._errors.keep()
         if self.verdict.name:
             self._steps.put(self._open_wait)
-            return self._steps.saved_by(self.verdict.release)
-        if self._steps.version > saved_version:  # The next worker must not repeat a step whose error the handler has caught.
-            await waiter.result(self.context.save(self._steps.saved_by({"op": "checkpoint"})))
-        return self.verdict.release
+        return self._steps.saved_by(self.verdict.release)
 
     def reason_prefix(self, error: BaseException) -> str:
         with self.lock:
@@ -140,7 +136,7 @@ class TaskFlow(Flow):
             with self.lock:
                 del self._running[name]
         await self._await_steps(waiter)  # A TaskGroup would cancel them.
-        self.stop(Pause(UNSTARTED))
+        self.stop(Pause({"op": "release", "delay": 0.001}))  # A suspension ends the time to live, which a plain release would not.
 
     async def _run_step(self, waiter: Waiter, step: Object, function: Callable[[], Any]) -> Any:
         try:
