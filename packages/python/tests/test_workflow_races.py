@@ -222,3 +222,20 @@ def test_a_stopping_worker_lets_the_running_steps_of_a_task_group_finish(rig, ki
     run = getattr(rig.app, kind)(handler).send()
     rig.recorder.drain()
     assert (run.status(), sorted(rig.seen, key=str)) == ("SUCCESS", [False, "slow", "stopping"])
+
+
+@pytest.mark.parametrize("collect", [asyncio.wait, lambda tasks: asyncio.gather(*tasks, return_exceptions=True)])
+def test_a_suspension_does_not_look_like_the_end_of_a_wait(rig, collect):
+    async def handler(job):
+        try:
+            await collect([asyncio.create_task(job.wait_async("approved"))])
+            rig.seen.append("approved")
+        finally:
+            await asyncio.sleep(0)
+            rig.seen.append("closed")
+
+    run = rig.run(handler)
+    assert rig.seen == ["closed"]
+    run.signal("approved")
+    rig.recorder.drain()
+    assert (run.status(), rig.seen) == ("SUCCESS", ["closed", "approved", "closed"])

@@ -41,6 +41,7 @@ from .flow import EXCLUSIVE, Flow, step_suffix
 from .inbox import Arrival
 from .step_run import MEMORY_FULL_DELAY, Step, current_run
 from .task_rules.task_flow import TaskFlow
+from .unwinding import Unwinding
 from .workflow import Winner, Workflow, misfit
 
 StepFunction: TypeAlias = Callable[[], T] | Callable[[Step], T]
@@ -325,6 +326,9 @@ class Execution(Context):
         if workflow.arguments is not None:
             self.claim = self.claim.with_payload(encode(workflow.arguments).decode())
 
+    async def _await(self, handler: Coroutine[Any, Any, Any]) -> Any:
+        return await (Unwinding(handler, self.flow) if isinstance(self.flow, Workflow) else handler)
+
     async def run(self, handler: Handler) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         job, self.module = Job(self, handler), handler.module
@@ -343,7 +347,7 @@ class Execution(Context):
                     with self.interruptible(handler):
                         value = handler.invoke(self.claim)
                         if inspect.iscoroutine(value):  # A decorator may have hidden an `async def` in a plain function.
-                            value = await value if handler.is_async else asyncio.run(value)
+                            value = await self._await(value) if handler.is_async else asyncio.run(self._await(value))
                 except BaseException as failure:
                     inside = copy_context()  # The log record gets what the hooks have set, such as Sentry's scope or a trace.
                     suspension = await self.flow.finish(waiter, failure) if self.flow else None
