@@ -299,3 +299,13 @@ def test_the_hook_for_the_last_failure_gets_the_error_and_may_spawn(rig, echo):
     rig.app.on_last_failure(lambda job, error: rig.seen.append((error.step, bool(job.spawn(echo.call(1))))))
     rig.dies(lambda job: job.step("pay", fail, attempts=1), "Declined")
     assert rig.seen == [("pay", True)]
+
+
+def test_the_reason_has_the_error_that_the_handler_has_raised_after_a_failure(rig):
+    def handler(job):
+        try:
+            job.step("pay", fail, attempts=1)
+        except StepFailed:
+            return {}["typo"]
+
+    rig.dies(handler, "'pay' has failed.*Declined.*then raised KeyError: .*typo")

@@ -19,7 +19,7 @@ from .agenda import Agenda
 from .calls import Caller, GatherCall, OpenCall, StepCall, WaitCall
 from .children import child_failed, postponed
 from .driver import Driver
-from .flow import Flow, Pause, has_left_wait_for
+from .flow import Flow, Pause, has_left_wait_for, short_text
 from .history import Entry
 from .inbox import Arrival, Inbox
 from .step_run import StepRun
@@ -183,7 +183,7 @@ class Workflow(Flow):
         if self.verdict:
             return await self._pause(waiter, self.verdict, failure)
         if fatal := [name for name, raised in self._raised.items() if any(raised is each for each in causes)]:
-            await self._die(waiter, fatal)
+            await self._die(waiter, fatal, decisive(causes[0]))
             return None
         if failure is None and not self._agenda.has_seen_cancel and self._must_start_again():
             return await self._restart(waiter)
@@ -235,7 +235,7 @@ class Workflow(Flow):
             return await self._store.add_to(waiter, [], {"op": "release", "children": True, "news": self._inbox.news, "wait": "restart"})
         return self._store.restart(self.arguments)
 
-    async def _die(self, waiter: Waiter, fatal: list[str]) -> None:
+    async def _die(self, waiter: Waiter, fatal: list[str], outermost: BaseException) -> None:
         """A redrive also repeats the failures beside these, or else each of them would need a redrive of its own."""
         agenda, redrives = self._agenda, self._inbox.answer["redrives"]
         setbacks = set(map(agenda.first_setback, fatal))
@@ -243,6 +243,8 @@ class Workflow(Flow):
         later = {name: list(agenda.begun_after(name))[::-1][:_LATER_MAX] for name in failed
                  if agenda.first_setback(name) in setbacks or not any(agenda.begun_after(name))}
         reason = str(self._raised[fatal[-1]])
+        if outermost not in self._raised.values():
+            reason += f". The handler then raised {short_text(outermost)}"
         if redrives and later[fatal[-1]]:
             reason += (f". A redrive does not repeat it, because {', '.join(map(repr, later[fatal[-1]]))} began after that failure. "
                        "To repeat it anyway, use `baton dead redrive --force`")
