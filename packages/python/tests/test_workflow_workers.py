@@ -171,3 +171,20 @@ def test_parents_that_fill_their_queue_do_not_block_their_children(program, task
     configure(tasks, queue, maxTasks=4)
     program.work()
     assert [len(run.result(PATIENCE)) for run in runs] == [2] * 4
+
+
+def test_after_a_crash_the_hook_has_the_keys_and_arguments_of_the_last_restart(program):
+    program.write(WORKFLOW, '''
+        @workflow(attempts=1)
+        def monthly(month=1):
+            job = current_job()
+            if month == 1:
+                job.restart(month=2)
+            job.step("charge", lambda step: note("charged", step.key, month))
+            os._exit(1)
+
+        app.on_last_failure(lambda job, error: note("told", job.key("charge"), job.arguments.get("month")))
+    ''')
+    program.work()
+    program.send("monthly")
+    assert program.await_notes("told") == program.notes("charged")

@@ -7,7 +7,7 @@ from typing import Literal, Protocol
 
 from ..endings import Stopped, outside_frames
 from ..sending.sender import Sender
-from ..values import logger
+from ..values import Object, encode, logger
 from .claim import Claim, Operation
 from .masking import receivers_of
 
@@ -28,6 +28,7 @@ class Context:
         self.lost = self.stopped = False
         self.is_draining = False  # The worker is stopping, so no further step begins.
         self.has_provisional_children = False  # They were spawned `with_completion`, so a handover would discard them.
+        self.restarts = 0  # Those of a workflow.
         self.module = ""  # That of the handler.
         self.failures, self.expiries = claim.failures, claim.expiries
         self.is_failure_logged = False  # Django logs the failures of its own tasks.
@@ -43,6 +44,12 @@ class Context:
 
     def log(self, line: str) -> None:
         self.write(line.removesuffix("\n") + "\n")
+
+    def enter_run(self, restarts: int, arguments: Object | None) -> None:
+        """Takes over a workflow's last restart, whose arguments replace the task's payload."""
+        self.restarts = restarts
+        if arguments is not None:
+            self.claim = self.claim.with_payload(encode(arguments).decode())
 
     def log_error(self, level: int, what: str, reason: str = "", error: BaseException | None = None) -> None:
         """Tells the application, and not the task's log. It may have set up only the loggers of its own modules."""

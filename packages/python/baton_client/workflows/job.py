@@ -14,7 +14,7 @@ import threading
 import traceback
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from contextvars import ContextVar, copy_context
 from datetime import datetime
 from typing import Any, NoReturn, Protocol, TypeAlias, cast, overload
@@ -32,7 +32,7 @@ from ..sending.parameters import POSITIONAL_HEADER
 from ..sending.run import Run
 from ..sending.sender import Sender
 from ..transport.waiting import ASYNC, BLOCKING, T, Waiter, block
-from ..values import MIB, Duration, Object, check_name, digest_of, encode, logger, utf8
+from ..values import MIB, Duration, Object, check_name, digest_of, encode, journal, logger, utf8
 from ..values.annotations import hint_of_function
 from ..values.reloading import Functions
 from ..values.typed import Reader, is_trusted, reader
@@ -42,7 +42,7 @@ from .inbox import Arrival
 from .step_run import MEMORY_FULL_DELAY, Step, current_run
 from .task_rules.task_flow import TaskFlow
 from .unwinding import Unwinding
-from .workflow import Winner, Workflow, misfit
+from .workflow import Winner, Workflow, key_of, misfit
 
 StepFunction: TypeAlias = Callable[[], T] | Callable[[Step], T]
 _making_workflow = threading.Lock()
@@ -224,7 +224,9 @@ class Job:
         flow, unique = self._execution.flow, check_name(name) + (step_suffix.get() or "")
         if flow and step_suffix.get() is None:
             flow.note_outside_key(name, has_context=running_job.get() is self)
-        return flow.key(unique) if isinstance(flow, Workflow) else digest_of([self.id, self.name, self._claim.payload, unique])
+        if self._handler.restart_arguments:
+            return key_of(self._execution, unique)
+        return digest_of([self.id, self.name, self._claim.payload, unique])
 
     def _workflow(self, what: str) -> Workflow:
         if not isinstance(flow := self._execution.flow, Workflow):
@@ -320,12 +322,6 @@ class Execution(Context):
             self.flow = self.flow or TaskFlow(self)
             return self.flow
 
-    async def _load_workflow(self, waiter: Waiter) -> None:
-        """It comes before the hooks, which see the arguments of the last restart."""
-        self.flow = workflow = await Workflow.load(waiter, self)
-        if workflow.arguments is not None:
-            self.claim = self.claim.with_payload(encode(workflow.arguments).decode())
-
     async def _await(self, handler: Coroutine[Any, Any, Any]) -> Any:
         return await (Unwinding(handler, self.flow) if isinstance(self.flow, Workflow) else handler)
 
@@ -337,7 +333,7 @@ class Execution(Context):
         waiter, inside = ASYNC if handler.is_async else BLOCKING, None
         try:
             if handler.restart_arguments:
-                await self._load_workflow(waiter)
+                self.flow = await Workflow.load(waiter, self)  # Before the hooks, which see the arguments of the last restart.
             elif self.claim.checkpoint_pieces:
                 raise misfit(self, "its steps were saved by an app.workflow, and this worker has an app.task of that name")
             with self._app.run_hooks.around(job):
@@ -398,6 +394,10 @@ class Execution(Context):
     def tell_error(self, handler: Handler, error: TaskFailed, attempt: int | None, is_last: bool) -> None:
         """Tells of a failure without running the handler. `attempt` is None if the cluster has made the task dead."""
         self.lost, self.module = True, handler.module
+        if is_last and handler.restart_arguments and self._app.last_failure_hooks:
+            with suppress(BatonError, ValueError):  # The steps may be lost, or be those of an app.task.
+                header = journal.parse(block(self.sender.backend.checkpoint_from(BLOCKING, self.claim.task_id, 0)))
+                self.enter_run(header.run, header.arguments)
         running_job.set(job := Job(self, handler))
         self.log_failure(attempt, error.reason, error)
         if is_last:

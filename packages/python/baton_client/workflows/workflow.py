@@ -37,6 +37,10 @@ class Winner(NamedTuple):
     value: Any
 
 
+def key_of(context: Context, name: str) -> str:
+    return digest_of([context.claim.uid, str(context.restarts), name])
+
+
 def misfit(context: Context, why: str) -> Exception:
     context.log_error(logging.WARNING, f"is postponed by {_MISFIT_DELAY} s, because {why}")
     return postponed(context, why, _MISFIT_DELAY)
@@ -59,6 +63,7 @@ class Workflow(Flow):
             if error.code == "unsupported_version":
                 raise misfit(context, str(error)) from None
             raise postponed(context, f"its saved steps cannot be read: {error}") if error.retryable else error from None
+        context.enter_run(store.run, store.arguments)
         await store.save(waiter, [{"name": name, "is": "reset"} for name, fatal in store.history.fatal.items()
                                   if inbox.answer["redrives"] > fatal["redrives"] and (inbox.answer["forced"] or not fatal["later"])])
         return Workflow(context, inbox, store)
@@ -74,9 +79,6 @@ class Workflow(Flow):
         self._raised: dict[str, BaseException] = {}  # The failures that the handler has seen.
         self._seen = [0, 0]  # At the last set_state(): the position of the last outcome, and the number of calls since it.
 
-    def key(self, name: str) -> str:
-        return digest_of([self.context.claim.uid, str(self._store.run), name])
-
     def step(self, waiter: Waiter, name: str, function: Callable[..., Any], options: Object | None = None) -> Coroutine[Any, Any, Any]:
         return self._ask(waiter, [self._step_call(name, function, options or {})], lambda _, entry: _outcome(entry)["value"])
 
@@ -89,7 +91,7 @@ class Workflow(Flow):
     def _step_call(self, name: str, function: Callable[..., Any], options: Object) -> StepCall:
         unique = self._name_step(name, function)
         defaults = {option: self._inbox.answer[option] for option in ("attempts", "backoffMin", "backoffMax")}
-        return StepCall(unique, "step", function, unique.removeprefix(name), self.key(unique), defaults | options)
+        return StepCall(unique, "step", function, unique.removeprefix(name), key_of(self.context, unique), defaults | options)
 
     def sleep(self, waiter: Waiter, name: str, duration: Duration) -> Coroutine[Any, Any, None]:
         return self._wait(waiter, name, "sleep", seconds_left(duration), lambda arrival: None)
