@@ -129,6 +129,13 @@ def test_a_workflow_that_was_asked_to_cancel_is_not_given_a_message_that_could_s
     assert second != first and second.result(PATIENCE) == [1]
 
 
+def test_a_message_with_start_says_at_once_that_an_old_manager_takes_no_messages(flows):
+    backend = flows.app.internals.sender.backend
+    with raises("not_found", "no such path"), mock.patch.object(backend, "message") as message:
+        message.side_effect = [BatonError("no such path", code="not_found")] * 2
+        flows.collect.message("k", "item", start=flows.collect.call(1))
+
+
 def test_a_wrong_key_or_start_is_refused(flows, work):
     for key, start in (7, None), ("", flows.collect.call(1)), ("k", {"count": 1}), ("k", flows.collect.options(tx=object()).call(1)):
         with raises("invalid_argument"):

@@ -191,7 +191,7 @@ class Task(Generic[P, R]):
             raise invalid(f"start must be a call without tx, such as {self.name}.call(...)")
         start = start.copy({"key": key}, requestId=key)
         start.payload = _sorted(start.payload)
-        deadline, failures = monotonic() + self._sender.backend.cluster.timeout, 0
+        deadline, failures, unknown = monotonic() + self._sender.backend.cluster.timeout, 0, None
         while True:
             run = await self._find(waiter, start.queue, key)
             try:
@@ -199,7 +199,9 @@ class Task(Generic[P, R]):
                 await message.post(waiter, self._sender.backend, run.id, starts=True)
                 return run
             except BatonError as error:  # A send has a conflict if somebody else has just used the key with other arguments.
-                if error.code not in (("conflict", "not_found") if run else ("conflict",)) or monotonic() >= deadline:
+                if run and error.code == "not_found" and run.id != unknown:  # If the key still leads to it, the manager knows no messages.
+                    unknown = run.id
+                elif error.code != "conflict" or monotonic() >= deadline:
                     raise
             await waiter.sleep(pause_after(failures) if failures else 0)
             failures += 1
