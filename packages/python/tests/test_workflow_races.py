@@ -2,6 +2,7 @@
 
 import asyncio
 import threading
+from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import pytest
 
@@ -239,3 +240,15 @@ def test_a_suspension_does_not_look_like_the_end_of_a_wait(rig, collect):
     run.signal("approved")
     rig.recorder.drain()
     assert (run.status(), rig.seen) == ("SUCCESS", ["closed", "approved", "closed"])
+
+
+def test_a_step_is_not_repeated_in_the_order_in_which_threads_end(rig):
+    def handler(job, is_in_pool):
+        with ThreadPoolExecutor(2) as pool:
+            futures = [pool.submit(job.step, name, name.upper) for name in "ab"]
+            for future in as_completed(futures) if is_in_pool else ():
+                job.step("record", future.result)
+        return [job.step("report", future.result) for future in futures]
+
+    rig.dies(handler, "'record#2' repeats a name beside threads", arguments={"is_in_pool": True})
+    assert rig.result(handler, arguments={"is_in_pool": False}) == ["A", "B"]

@@ -50,8 +50,9 @@ class Driver:
         self._quiet = Quiet(self.wake)
         self._is_idle, self._must_replay = True, False
         self._stopped: Future[None] | None = None
-        self._own_thread, self._threads_before = threading.get_ident(), threading.active_count()
-        self._has_threads, self._stirred_at = False, monotonic()
+        self._own_thread, self._threads_before = threading.current_thread(), threading.active_count()
+        self._other_threads: set[threading.Thread] = set()  # Those that have made calls.
+        self._stirred_at = monotonic()
         self._blocked_loop: asyncio.AbstractEventLoop | None = None
         self._variables = copy_context()  # The first caller may be a thread that lacks those of the attempt.
 
@@ -67,7 +68,11 @@ class Driver:
             if caller.blocked_loop and any(each.loop for each in [*self._agenda.waiting(), *(run.caller for run in self.runs.values())]):
                 self._flow.stop(GiveUp(f"{caller.calls[0].name!r} would block the event loop beside other steps: await its _async form"))
             self._blocked_loop = caller.blocked_loop or (None if caller.loop else self._blocked_loop)
-            self._has_threads |= threading.get_ident() != self._own_thread
+            if (thread := threading.current_thread()) is not self._own_thread:
+                self._other_threads.add(thread)
+            elif not caller.loop and isinstance(call := caller.calls[0], StepCall) and call.suffix and self._has_live_threads():
+                self._flow.stop(GiveUp(f"{call.name!r} repeats a name beside threads, which end in another order in a replay, so it could "
+                                       "get the result of another call: put an id into the name"))
             self._agenda.enter(caller)
             self._stir(caller)
             if not caller.loop and self._is_idle and not self._must_replay and self._is_quiet():  # A replay needs no other thread.
@@ -109,6 +114,9 @@ class Driver:
     def _stir(self, caller: Caller) -> None:
         self._stirred_at = monotonic()
         self._quiet.stir(caller.loop)
+
+    def _has_live_threads(self) -> bool:
+        return any(thread.is_alive() for thread in self._other_threads)
 
     def _is_quiet(self) -> bool:
         return self._quiet.is_reached(self._blocked_loop)
@@ -282,7 +290,7 @@ class Driver:
     def _suspend(self) -> bool:
         if self.runs or not any(self._agenda.open(OpenCall)):
             return False
-        has_threads = self._has_threads or (not self._waits.is_async() and threading.active_count() > self._threads_before + 1)
+        has_threads = self._other_threads or (not self._waits.is_async() and threading.active_count() > self._threads_before + 1)
         if has_threads and monotonic() < self._stirred_at + _LOOK_INTERVAL:
             return False
         self._flow.decide(self._waits.suspend())

@@ -187,7 +187,7 @@ class Flow(ABC):
             unique = self._name(name, "step")
             if self._branches.setdefault(name, _current_branch()) is not _current_branch():
                 self.stop(GiveUp(f"parallel branches repeat the step {name!r}, so a replay could swap their results: "
-                                 "put an id into the name"))
+                                 "put an id into the name, or call job.spawn() inside such a step"))
             if unique != name and name in self._outside_keys:
                 self._refuse_key(name)
             self._outside_keys.discard(name)
