@@ -51,8 +51,8 @@ def test_a_workflow_sleeps_receives_restarts_and_is_cancelled(program):
         @workflow
         async def counter(total=0):
             job = current_job()
-            job.set_state(total)
             await job.sleep_async("nap", "10ms")
+            job.set_state(total)
             try:
                 number = await job.receive_async("add")
             except CancelRequested:
