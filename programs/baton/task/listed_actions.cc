@@ -13,6 +13,7 @@
 #include "programs/baton/kit/give_up.h"
 #include "programs/baton/kit/list_flags.h"
 #include "programs/baton/task/bulk.h"
+#include "programs/baton/task/workflow_show.h"
 
 namespace baton::commands {
 namespace {
@@ -65,7 +66,7 @@ int run_action(const CommonOptions& common, const ListedAction& spec, const Opti
     auto ids = listed ? make_listed_ids(query.loop(), query.admin(),
                                         options.flags.listing(spec.state, query.loop().wall_now()),
                                         query.timeout())
-                      : make_named_ids(query.loop(), options.ids);
+                      : ids_to_act_on(query, spec.action, options.ids, options.bulk.dry_run);
     query.own(std::make_unique<BulkAction>(query, plan, std::move(ids))).start();
   });
 }

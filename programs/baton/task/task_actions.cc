@@ -84,41 +84,6 @@ class WithoutSuspended final : public TaskIds {
   Status broken_;
 };
 
-// Supplies one id. Before it reports the end, and so after the action, it warns of unread messages.
-class WithUnreadWarning final : public TaskIds {
- public:
-  WithUnreadWarning(Query& query, TaskId task) : query_(query), task_(task) {}
-
-  void next(std::size_t /*max*/, Done done) override {
-    query_.admin().task(task_, std::min<Duration>(query_.timeout(), std::chrono::seconds(1)),
-                        [this, done = std::move(done)](const Result<client::TaskInfo>& found) {
-                          client::TaskInfo info = found.ok() ? found.value() : client::TaskInfo();
-                          if (!unread_) {
-                            unread_ = info.unread_messages;
-                            return done(std::vector{task_});
-                          }
-                          // The action may have dropped the task's details.
-                          if (info.queue.empty()) info.unread_messages = *unread_;
-                          warn_of_unread_messages(info);
-                          done(std::vector<TaskId>());
-                        });
-  }
-
- private:
-  Query& query_;
-  const TaskId task_;
-  std::optional<std::uint32_t> unread_;  // before the action
-};
-
-std::unique_ptr<TaskIds> ids_to_act_on(Query& query, TaskAction action,
-                                       const ActionOptions& options) {
-  // For many tasks, the warning would need a request for each.
-  if ((action != TaskAction::kCancel && action != TaskAction::kDiscard) ||
-      names_many(options.ids) || options.flags.dry_run)
-    return make_named_ids(query.loop(), options.ids);
-  return std::make_unique<WithUnreadWarning>(query, parse_task_id(options.ids.front()).value());
-}
-
 int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& options) {
   const bool ask = names_many(options.ids) && !options.flags.dry_run;
   const std::string question = spec.verb + " all of these tasks?";
@@ -129,7 +94,8 @@ int act(CommonOptions common, const ActionSpec& spec, const ActionOptions& optio
     plan.done = spec.done;
     plan.reason = options.reason;
     plan.dry_run = options.flags.dry_run;
-    std::unique_ptr<TaskIds> ids = ids_to_act_on(query, spec.action, options);
+    std::unique_ptr<TaskIds> ids =
+        ids_to_act_on(query, spec.action, options.ids, options.flags.dry_run);
     if (spec.action != TaskAction::kRunNow || !names_many(options.ids))
       return query.own(std::make_unique<BulkAction>(query, plan, std::move(ids))).start();
     auto owned_filter = std::make_unique<WithoutSuspended>(query, std::move(ids));

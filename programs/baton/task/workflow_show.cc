@@ -155,6 +155,32 @@ void show_with_messages(Query& query, const client::TaskInfo& task, Json json) {
       });
 }
 
+// Supplies one id. Before it reports the end, and so after the action, it warns of unread messages.
+class WithUnreadWarning final : public TaskIds {
+ public:
+  WithUnreadWarning(Query& query, TaskId task) : query_(query), task_(task) {}
+
+  void next(std::size_t /*max*/, Done done) override {
+    query_.admin().task(task_, std::min<Duration>(query_.timeout(), std::chrono::seconds(1)),
+                        [this, done = std::move(done)](const Result<client::TaskInfo>& found) {
+                          client::TaskInfo info = found.ok() ? found.value() : client::TaskInfo();
+                          if (!unread_) {
+                            unread_ = info.unread_messages;
+                            return done(std::vector{task_});
+                          }
+                          // The action may have dropped the task's details.
+                          if (info.queue.empty()) info.unread_messages = *unread_;
+                          warn_of_unread_messages(info);
+                          done(std::vector<TaskId>());
+                        });
+  }
+
+ private:
+  Query& query_;
+  const TaskId task_;
+  std::optional<std::uint32_t> unread_;  // before the action
+};
+
 }  // namespace
 
 void read_pieces(Query& query, const client::TaskInfo& task,
@@ -185,6 +211,15 @@ void warn_of_unread_messages(const client::TaskInfo& task) {
                 std::to_string(task.unread_messages) +
                 (task.unread_messages == 1 ? " unread message" : " unread messages") +
                 (may_run ? ", which it can read after a redrive" : ", which it will never read"));
+}
+
+std::unique_ptr<TaskIds> ids_to_act_on(Query& query, TaskAction action,
+                                       const std::vector<std::string>& ids, bool dry_run) {
+  // For many tasks, the warning would need a request for each.
+  if ((action != TaskAction::kCancel && action != TaskAction::kDiscard) || names_many(ids) ||
+      dry_run)
+    return make_named_ids(query.loop(), ids);
+  return std::make_unique<WithUnreadWarning>(query, parse_task_id(ids.front()).value());
 }
 
 }  // namespace baton::commands

@@ -2,9 +2,12 @@
 // and its unread messages.
 #pragma once
 
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "programs/baton/kit/query.h"
+#include "programs/baton/kit/task_ids.h"
 
 namespace baton::commands {
 
@@ -18,5 +21,8 @@ void show_with_workflow(Query& query, const client::TaskInfo& task, Json json);
 
 // Prints a warning if the task has ended without reading all of its messages.
 void warn_of_unread_messages(const client::TaskInfo& task);
+// Supplies the named ids. If the action ends a single task, it also prints that warning afterwards.
+std::unique_ptr<TaskIds> ids_to_act_on(Query& query, TaskAction action,
+                                       const std::vector<std::string>& ids, bool dry_run);
 
 }  // namespace baton::commands
