@@ -252,3 +252,16 @@ def test_a_step_is_not_repeated_in_the_order_in_which_threads_end(rig):
 
     rig.dies(handler, "'record#2' repeats a name beside threads", arguments={"is_in_pool": True})
     assert rig.result(handler, arguments={"is_in_pool": False}) == ["A", "B"]
+
+
+@pytest.mark.parametrize("call", [lambda job: job.receive("answer"), lambda job: job.gather("answer", [])], ids=["receive", "gather"])
+def test_threads_do_not_share_the_name_of_a_wait_that_has_a_value_of_its_own(rig, call):
+    def handler(job):
+        for _ in range(2):
+            with ThreadPoolExecutor(1) as pool:
+                pool.submit(call, job).result()
+
+    run = rig.send(handler)
+    run.message("answer", 1)
+    rig.recorder.drain()
+    rig.is_dead(run, "parallel branches repeat the")

@@ -185,13 +185,15 @@ class Flow(ABC):
         with self.lock:
             self._check_in_time(name)
             unique = self._name(name, "step")
-            if self._branches.setdefault(name, _current_branch()) is not _current_branch():
-                self.stop(GiveUp(f"parallel branches repeat the step {name!r}, so a replay could swap their results: "
-                                 "put an id into the name, or call job.spawn() inside such a step"))
+            self._check_branch(name, "step", "put an id into the name, or call job.spawn() inside such a step")
             if unique != name and name in self._outside_keys:
                 self._refuse_key(name)
             self._outside_keys.discard(name)
         return unique
+
+    def _check_branch(self, name: str, kind: str, advice: str) -> None:
+        if self._branches.setdefault(name, _current_branch()) is not _current_branch():
+            self.stop(GiveUp(f"parallel branches repeat the {kind} {name!r}, so a replay could swap their results: {advice}"))
 
     def _check_in_time(self, name: str) -> None:
         if isinstance(self.verdict, Pause) and self.verdict.name and not isinstance(sys.exception(), Suspended):  # `finally` is not late.

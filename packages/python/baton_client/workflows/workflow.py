@@ -13,7 +13,7 @@ from ..running.claim import Operation
 from ..running.context import Context
 from ..running.masking import masked
 from ..sending.call import Call, Parent
-from ..transport.waiting import Waiter
+from ..transport.waiting import BLOCKING, Waiter
 from ..values import MIB, Duration, Object, check_name, digest_of, encode, seconds_left
 from .agenda import Agenda
 from .calls import Caller, GatherCall, OpenCall, StepCall, WaitCall
@@ -111,9 +111,13 @@ class Workflow(Flow):
     def _wait(self, waiter: Waiter, name: str, kind: str, timeout: Duration | None, read: Callable[[Arrival], Any],
               signals: Sequence[str] = (), messages: Sequence[str] = ()) -> Coroutine[Any, Any, Any]:
         delay = None if timeout is None else seconds_left(timeout)
+        if messages and waiter is BLOCKING:  # Coroutines reach their calls in the same order in every replay, and threads do not.
+            self._check_branch(name, "wait", "receive the messages in one thread")
         return self._ask(waiter, [WaitCall(self._name(name, kind), kind, delay, signals, messages)], lambda _, entry: read(_arrival(entry)))
 
     def gather(self, waiter: Waiter, parent: Parent, name: str, calls: Sequence[Call[Any]]) -> Coroutine[Any, Any, list[Any]]:
+        if waiter is BLOCKING:
+            self._check_branch(name, "gather", "put an id into the name")
         return self._ask(waiter, [GatherCall(self._name(name, "gather"), "gather", parent, calls)], lambda _, entry: entry.gather["value"])
 
     def set_state(self, value: object) -> None:
