@@ -323,7 +323,7 @@ class Execution(Context):
             return self.flow
 
     async def _await(self, handler: Coroutine[Any, Any, Any]) -> Any:
-        return await (Unwinding(handler, self.flow) if isinstance(self.flow, Workflow) else handler)
+        return await Unwinding(handler, self.flow) if isinstance(self.flow, Workflow) else await handler
 
     async def run(self, handler: Handler) -> Operation:
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
