@@ -182,6 +182,7 @@ export class Handlers implements Runner {
 
   async #callHooks(attempt: Attempt, job: Job, error: unknown): Promise<void> {
     attempt.runsHooks = true;
+    if (this.lastFailureHooks.all.length > 0) await job.recallRestart();
     for (const hook of this.lastFailureHooks.all) {
       try {
         await attempt.enter(job, () => hook(job, error));

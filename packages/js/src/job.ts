@@ -64,6 +64,11 @@ export class Job {
     return { sends: this.#attempt.sends, step: this.#state.rules?.names.current?.name };
   }
 
+  /** @internal Takes over the last restart of a workflow whose handler this job has not run. */
+  async recallRestart(): Promise<void> {
+    Object.assign(this, { input: (await this.#state.readRestart()) ?? this.input });
+  }
+
   /** @internal */
   get logging(): Context["logging"] {
     return this.#attempt.logging;
@@ -120,6 +125,7 @@ export class Job {
     try {
       const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
       const child = { ...call, options: mergeOptions(call.options, { ...options, parent }) };
+      if (child.options.withCompletion) this.#attempt.sends.hasProvisionalChildren = true; // The send begins only after its hooks.
       return (this.#state.rules?.spawn(child) ?? this.#client.send([child]).then(([run]) => run)) as Promise<Run<Result>>;
     } catch (error) {
       return Promise.reject(error);

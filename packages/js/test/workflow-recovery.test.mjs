@@ -103,6 +103,37 @@ withCluster("the recovery of a workflow", (it) => {
     });
   }
 
+  for (const how of ["spawn", "gather"]) {
+    it(`a hand-over of an app.task does not start the children of a ${how} twice`, async ({ app, queue, request, result, seen }) => {
+      const hasChild = async () => JSON.parse(await request("GET", `/tasks?queue=${queue}`)).tasks.length > 1;
+      const child = app.task("child", { queue }, () => seen.push("child"));
+      const parent = app.task("parent", { queue }, async (_, job) => {
+        const sent = how === "gather" ? job.gather("all", [child.call()]) : job.spawn(child.call(), { withCompletion: true });
+        await job.step("stop", () => until(hasChild).then(() => void first.stop()));
+        await job.step("last", () => null);
+        await sent;
+      });
+      const run = await parent.send();
+      const first = app.work();
+      await first.done;
+      await result(run);
+      assert.deepEqual(seen, ["child"]);
+    });
+  }
+
+  it("the hook of a workflow that the cluster has made dead gets the keys and the input of its last restart", async (world) => {
+    const { app, start, waitsAt, request, seen } = world;
+    const told = new Promise((resolve) => app.onLastFailure((job) => resolve([job.key("pay"), job.input])));
+    const run = await start((job, { round }) => {
+      if (!round) return job.restart({ round: 1 });
+      seen.push(job.key("pay"));
+      return job.wait("never");
+    });
+    await waitsAt(run, "never");
+    await request("POST", `/tasks/${run.id}/kill`, {});
+    assert.deepEqual(await told, [seen[0], { round: 1 }]);
+  });
+
   it(
     "a function that ignores its timeout ends the attempt, and uses none of the task's",
     async ({ resultOf, logger }) => {

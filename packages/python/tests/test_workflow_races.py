@@ -265,3 +265,25 @@ def test_threads_do_not_share_the_name_of_a_wait_that_has_a_value_of_its_own(rig
     run.message("answer", 1)
     rig.recorder.drain()
     rig.is_dead(run, "parallel branches repeat the")
+
+
+@pytest.mark.parametrize("how", ["spawn", "send", "gather"])
+def test_a_hand_over_does_not_start_children_that_the_replay_sends_again(rig, how):
+    child = rig.app.task(name="child")(lambda: rig.seen.append("child"))
+    sends = {"spawn": lambda job: job.spawn_async(child.call(), with_completion=True),
+             "send": lambda job: child.options(parent=job, with_completion=True).send_async(),
+             "gather": lambda job: job.gather_async("all", [child.call()])}
+
+    async def stop():
+        await until(lambda: len(rig.recorder.sent) > 1)
+        running_context.get().is_draining = True
+
+    async def handler():
+        sent = asyncio.ensure_future(sends[how](job := current_job()))
+        await job.step_async("stop", stop)
+        await job.step_async("last", lambda: None)
+        await sent
+
+    run = rig.app.task(handler).send()
+    rig.recorder.drain()
+    assert (run.status(), rig.seen) == ("SUCCESS", ["child"])

@@ -19,7 +19,7 @@ export interface Client {
   outcome(id: string): Promise<TaskInfo>;
   maxTasks(queue: string): Promise<number>;
   workflow(id: string, token: string): Promise<WorkflowView>;
-  checkpointFrom(id: string, offset: number, token: string): Promise<Uint8Array>;
+  checkpointFrom(id: string, offset: number, token?: string): Promise<Uint8Array>;
   readonly warn: Warn;
 }
 

@@ -2,6 +2,7 @@
 import type { Attempt } from "../running/attempt.js";
 import type { Schema } from "../sending/task.js";
 import { invalid } from "../values/errors.js";
+import { readJournal } from "../values/journal.js";
 import { hasSteps } from "../values/records.js";
 import { fromStored, toStoredJson } from "../values/values.js";
 import { EXCLUSIVE, onlyInWorkflow, TaskSteps } from "./in-task/task-steps.js";
@@ -15,6 +16,7 @@ export class TaskState {
   readonly #client: Client;
   #workflow: Workflow | undefined;
   #steps: TaskSteps | undefined;
+  #runNumber = 0;
   #input: string | undefined;
   #checkpoint: unknown;
   #hasOwnCheckpoint: boolean;
@@ -34,7 +36,19 @@ export class TaskState {
   }
 
   get runNumber(): number {
-    return this.#workflow?.runNumber ?? 0;
+    return this.#workflow?.runNumber ?? this.#runNumber;
+  }
+
+  /** Reads the number and returns the input of the last restart, unless the workflow is loaded. */
+  async readRestart(): Promise<object | undefined> {
+    if (!this.isWorkflow || this.#workflow) return undefined;
+    try {
+      const { header } = readJournal([await this.#client.checkpointFrom(this.#attempt.claim.taskId, 0)]);
+      this.#runNumber = header?.run ?? 0;
+      return header?.arguments;
+    } catch {
+      return undefined; // The steps may be lost, or be those of an app.task.
+    }
   }
 
   /** Call it before the handler. It throws Postpone if the task's checkpoint was saved under the other rules. */

@@ -6,6 +6,7 @@ from contextvars import ContextVar, copy_context
 from typing import Literal, Protocol
 
 from ..endings import Stopped, outside_frames
+from ..sending.handler_sends import HandlerSends
 from ..sending.sender import Sender
 from ..values import Object, encode, logger
 from .claim import Claim, Operation
@@ -27,7 +28,7 @@ class Context:
         self.claim, self.reporter, self.sender, self._keeps_log = claim, reporter, sender, keeps_log
         self.lost = self.stopped = False
         self.is_draining = False  # The worker is stopping, so no further step begins.
-        self.has_provisional_children = False  # They were spawned `with_completion`, so a handover would discard them.
+        self.sends = HandlerSends(may_repeat=False)
         self.restarts = 0  # Those of a workflow.
         self.module = ""  # That of the handler.
         self.failures, self.expiries = claim.failures, claim.expiries

@@ -179,7 +179,9 @@ export class TaskSteps implements Rules {
     if (isRecord(options)) this.#stop({ error: onlyInWorkflow(`an option of the step '${name}'`) });
     if (this.#verdict && "step" in this.#verdict) warnOfLateStep(this.#attempt, name, this.#verdict.step.name);
     const step = this.#begin(name, "step");
-    if (step.end === undefined && this.#attempt.host.isStopping?.()) this.#stop({ isStopping: true });
+    // A hand-over would start provisional children, and the replay would send them again.
+    const handsOver = this.#attempt.host.isStopping?.() && !this.#attempt.sends.hasProvisionalChildren;
+    if (step.end === undefined && handsOver) this.#stop({ isStopping: true });
     this.#running++;
     try {
       // Each step returns in a turn of its own, even in a replay, so that the next steps of two branches never look like one batch.
@@ -235,6 +237,7 @@ export class TaskSteps implements Rules {
         step.value ??= [];
         step.total ??= calls.length;
         if (step.total === 0) return this.#end(step);
+        this.#attempt.sends.hasProvisionalChildren = true;
         await sendRound(this.#client, this.#attempt, step, calls).catch((error) => this.#stop({ error }));
         return this.#suspend(step, { children: true });
       });

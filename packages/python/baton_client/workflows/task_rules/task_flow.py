@@ -129,14 +129,21 @@ class TaskFlow(Flow):
             if "end" in step:
                 return step["value"]
             self.context.check_stop()
-            if not self.context.is_draining or self.context.has_provisional_children:
+            if not self._must_hand_over():
                 with inside_step(name, suffix):
                     return await self._run_step(waiter, step, function)
         finally:
             with self.lock:
                 del self._running[name]
         await self._await_steps(waiter)  # A TaskGroup would cancel them.
-        self.stop(Pause({"op": "release", "delay": 0.001}))  # A suspension ends the time to live, which a plain release would not.
+        with self.lock:
+            if self._must_hand_over():  # A suspension ends the time to live, which a plain release would not.
+                self.stop(Pause({"op": "release", "delay": 0.001}))
+        return await self._take_step(waiter, step, suffix, function)
+
+    def _must_hand_over(self) -> bool:
+        """A hand-over would start provisional children, and the replay would send them again."""
+        return self.context.is_draining and not self.context.sends.has_provisional_children
 
     async def _run_step(self, waiter: Waiter, step: Object, function: Callable[[], Any]) -> Any:
         try:
@@ -183,6 +190,7 @@ class TaskFlow(Flow):
             with self._only_wait(step), self.fatal_errors():
                 step.setdefault("value", [])
                 if step.setdefault("total", len(calls)) > 0:
+                    self.context.sends.has_provisional_children = True
                     await send_round(waiter, self.context, parent, step, calls)
                     await self._suspend(waiter, step, {"op": "release", "children": True})
                 await self._end(waiter, step)
