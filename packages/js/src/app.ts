@@ -246,7 +246,6 @@ async function store(broker: Broker, tasks: NewTask[], calls: Outgoing[], many: 
   const { sends, step } = currentJob()?.currentSends() ?? {};
   const counted = tasks.every((task) => task.withCompletion) ? 0 : 1; // A postponement discards such children.
   sends?.count(step, counted);
-  if (sends && tasks.some((task) => task.withCompletion)) sends.hasProvisionalChildren = true;
   const tx = transactionOf(calls);
   if (tx !== undefined) {
     const rows = tasks.map(forOutbox);

@@ -125,7 +125,6 @@ export class Job {
     try {
       const parent = this.token ? this : undefined; // A dead task's hook has no claim to be a parent with.
       const child = { ...call, options: mergeOptions(call.options, { ...options, parent }) };
-      if (child.options.withCompletion) this.#attempt.sends.hasProvisionalChildren = true; // The send begins only after its hooks.
       return (this.#state.rules?.spawn(child) ?? this.#client.send([child]).then(([run]) => run)) as Promise<Run<Result>>;
     } catch (error) {
       return Promise.reject(error);

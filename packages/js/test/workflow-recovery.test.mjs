@@ -79,7 +79,7 @@ withCluster("the recovery of a workflow", (it) => {
   });
 
   for (const method of ["workflow", "task"]) {
-    it(`SIGTERM hands an app.${method} over between two steps`, async (world) => {
+    it(`at SIGTERM an app.${method} ${method === "task" ? "goes on" : "is handed over between two steps"}`, async (world) => {
       const { app, queue, result, request } = world;
       const row = async (job, stopsAt = 1) => {
         const stop = () => new Promise((resolve) => process.once("SIGTERM", resolve).kill(process.pid));
@@ -99,25 +99,7 @@ withCluster("the recovery of a workflow", (it) => {
       await once(running.child, "exit");
       assert.equal((await run.info()).expiresIn, undefined);
       const { pid } = running.child;
-      assert.deepEqual(await result(run), [pid, pid, process.pid, process.pid, process.pid]);
-    });
-  }
-
-  for (const how of ["spawn", "gather"]) {
-    it(`a hand-over of an app.task does not start the children of a ${how} twice`, async ({ app, queue, request, result, seen }) => {
-      const hasChild = async () => JSON.parse(await request("GET", `/tasks?queue=${queue}`)).tasks.length > 1;
-      const child = app.task("child", { queue }, () => seen.push("child"));
-      const parent = app.task("parent", { queue }, async (_, job) => {
-        const sent = how === "gather" ? job.gather("all", [child.call()]) : job.spawn(child.call(), { withCompletion: true });
-        await job.step("stop", () => until(hasChild).then(() => void first.stop()));
-        await job.step("last", () => null);
-        await sent;
-      });
-      const run = await parent.send();
-      const first = app.work();
-      await first.done;
-      await result(run);
-      assert.deepEqual(seen, ["child"]);
+      assert.deepEqual(await result(run), [pid, pid, ...Array(3).fill(method === "task" ? pid : process.pid)]);
     });
   }
 

@@ -202,8 +202,7 @@ def test_a_step_that_nobody_awaits_has_its_failure_logged(rig, caplog):
         assert "'mail'" in caplog.text and "ZeroDivisionError: division by zero" in run.info()["logs"]
 
 
-@pytest.mark.parametrize("kind", ["task", "workflow"])
-def test_a_stopping_worker_lets_the_running_steps_of_a_task_group_finish(rig, kind):
+def test_a_stopping_worker_lets_the_running_steps_of_a_task_group_finish(rig):
     async def slow():
         rig.seen.append("slow")
         await until(lambda: "stopping" in rig.seen)
@@ -220,7 +219,7 @@ def test_a_stopping_worker_lets_the_running_steps_of_a_task_group_finish(rig, ki
             await current_job().step_async("stop", stop)
             await current_job().step_async("next", lambda: rig.seen.append(running_context.get().is_draining))
 
-    run = getattr(rig.app, kind)(handler).send()
+    run = rig.app.workflow(handler).send()
     rig.recorder.drain()
     assert (run.status(), sorted(rig.seen, key=str)) == ("SUCCESS", [False, "slow", "stopping"])
 
@@ -267,23 +266,12 @@ def test_threads_do_not_share_the_name_of_a_wait_that_has_a_value_of_its_own(rig
     rig.is_dead(run, "parallel branches repeat the")
 
 
-@pytest.mark.parametrize("how", ["spawn", "send", "gather"])
-def test_a_hand_over_does_not_start_children_that_the_replay_sends_again(rig, how):
-    child = rig.app.task(name="child")(lambda: rig.seen.append("child"))
-    sends = {"spawn": lambda job: job.spawn_async(child.call(), with_completion=True),
-             "send": lambda job: child.options(parent=job, with_completion=True).send_async(),
-             "gather": lambda job: job.gather_async("all", [child.call()])}
-
-    async def stop():
-        await until(lambda: len(rig.recorder.sent) > 1)
+def test_a_task_keeps_running_its_steps_on_a_stopping_worker(rig):
+    def handler():
+        rig.seen.append("began")
         running_context.get().is_draining = True
-
-    async def handler():
-        sent = asyncio.ensure_future(sends[how](job := current_job()))
-        await job.step_async("stop", stop)
-        await job.step_async("last", lambda: None)
-        await sent
+        return current_job().step("last", lambda: 1)
 
     run = rig.app.task(handler).send()
     rig.recorder.drain()
-    assert (run.status(), rig.seen) == ("SUCCESS", ["child"])
+    assert (run.result(), rig.seen) == (1, ["began"])

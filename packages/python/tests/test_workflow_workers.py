@@ -102,10 +102,9 @@ def test_a_killed_worker_leaves_its_step_to_the_next(program):
     assert (program.notes("first"), first) == ([[]], second)
 
 
-@pytest.mark.parametrize("kind", ["task", "workflow"])
-def test_a_stopping_worker_hands_over_between_two_steps(program, kind):
-    program.write(WORKFLOW, f'''
-        @{kind}
+def test_a_stopping_worker_hands_over_between_two_steps(program):
+    program.write(WORKFLOW, '''
+        @workflow
         def row():
             job, number = current_job(), 0
             while job.step("short", lambda: [note("ran", number), not Path("enough").exists()])[1]:

@@ -7,8 +7,6 @@ import type { Claim } from "../values/records.js";
 
 /** Counts the sends of one attempt that are under way or may have been accepted. */
 export class HandlerSends {
-  /** They are sent `withCompletion`, so any suspension would start them. */
-  hasProvisionalChildren = false;
   readonly #mayRepeat: boolean;
   readonly #byStep = new Map<string | undefined, number>();
 

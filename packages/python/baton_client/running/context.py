@@ -6,7 +6,6 @@ from contextvars import ContextVar, copy_context
 from typing import Literal, Protocol
 
 from ..endings import Stopped, outside_frames
-from ..sending.handler_sends import HandlerSends
 from ..sending.sender import Sender
 from ..values import Object, encode, logger
 from .claim import Claim, Operation
@@ -27,8 +26,7 @@ class Context:
     def __init__(self, claim: Claim, reporter: Reporter, sender: Sender, keeps_log: bool) -> None:
         self.claim, self.reporter, self.sender, self._keeps_log = claim, reporter, sender, keeps_log
         self.lost = self.stopped = False
-        self.is_draining = False  # The worker is stopping, so no further step begins.
-        self.sends = HandlerSends(may_repeat=False)
+        self.is_draining = False  # The worker is stopping, so no further step of a workflow begins.
         self.restarts = 0  # Those of a workflow.
         self.module = ""  # That of the handler.
         self.failures, self.expiries = claim.failures, claim.expiries

@@ -19,7 +19,6 @@ class HandlerSends:
         self._may_repeat, self._unowned_before = may_repeat, _unowned_sends
         self._by_step: dict[str, int] = {}
         self._lock = threading.Lock()
-        self.has_provisional_children = False  # They are sent `with_completion`, so any suspension would start them.
 
     def count(self, change: int) -> None:
         with self._lock:

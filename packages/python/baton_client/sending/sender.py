@@ -8,7 +8,6 @@ from ..errors import BatonError
 from ..transport.waiting import Waiter
 from .backend import Backend
 from .call import Call, R
-from .handler_sends import handler_sends
 from .hooks import Hooks
 from .outbox import for_outbox, transaction_of
 from .run import Run, SendManyError
@@ -35,8 +34,6 @@ class Sender:
     async def send(self, waiter: Waiter, calls: list[Call[R]], many: bool = False) -> list[Run[R]]:
         if not calls:
             return []
-        if (sends := handler_sends.get()) and any(call.options.get("with_completion") for call in calls):
-            sends.has_provisional_children = True
         with self.hooks.around(tuple(calls)):
             if (tx := transaction_of(calls)) is not None:
                 await self.backend.enqueue(waiter, tx, rows := [for_outbox(call) for call in calls])

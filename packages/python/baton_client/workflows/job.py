@@ -291,7 +291,6 @@ class Job:
         if run := current_run.get():
             run.children += 1
             fields["uid"] = digest_of([run.step.key, str(run.children), call.name, call.payload])
-        self._execution.sends.has_provisional_children |= with_completion  # This may be a thread without the handler's context.
         child = call.as_child(self, with_completion, **fields) if self.token else call  # A dead task's hook has no claim.
         return (await self._execution.sender.send(waiter, [child]))[0]
 
@@ -329,8 +328,7 @@ class Execution(Context):
         """Needs an event loop only if the handler is async. To the hooks, a suspension looks like a return."""
         job, self.module = Job(self, handler), handler.module
         outer_job, outer_context = running_job.set(job), running_context.set(self)
-        self.sends = HandlerSends(handler.may_repeat(self.claim))
-        outer_sends = handler_sends.set(self.sends)
+        outer_sends = handler_sends.set(HandlerSends(handler.may_repeat(self.claim)))
         waiter, inside = ASYNC if handler.is_async else BLOCKING, None
         try:
             if handler.restart_arguments:

@@ -22,8 +22,8 @@ const NO_RACE = "a wait cannot be raced, as by Promise.race(): use job.wait() wi
 const LOOK_INTERVAL_MS = 5;
 const LATE_CALLS_MAX = 100;
 
-/** The error that fails the attempt, or the open step and what it waits for, or the worker's stop. */
-type Verdict = { error: unknown } | { step: Step; wait: Wait } | { isStopping: true };
+/** The error that fails the attempt, or the open step and what it waits for. */
+type Verdict = { error: unknown } | { step: Step; wait: Wait };
 
 export const onlyInWorkflow = (what: string) =>
   new GiveUp(`${what} needs a workflow: define the task with app.workflow() instead of app.task()`);
@@ -102,8 +102,6 @@ export class TaskSteps implements Rules {
     }
     if ("error" in this.#verdict) throw this.#verdict.error;
     this.#errors.keep();
-    // A suspension ends the time to live, which a plain release would not.
-    if ("isStopping" in this.#verdict) return { op: "release", delay: 0.001, ...this.#steps.toFields() };
     this.#steps.put(this.#verdict.step);
     return { op: "release", ...this.#verdict.wait, ...this.#steps.toFields() };
   }
@@ -179,9 +177,6 @@ export class TaskSteps implements Rules {
     if (isRecord(options)) this.#stop({ error: onlyInWorkflow(`an option of the step '${name}'`) });
     if (this.#verdict && "step" in this.#verdict) warnOfLateStep(this.#attempt, name, this.#verdict.step.name);
     const step = this.#begin(name, "step");
-    // A hand-over would start provisional children, and the replay would send them again.
-    const handsOver = this.#attempt.host.isStopping?.() && !this.#attempt.sends.hasProvisionalChildren;
-    if (step.end === undefined && handsOver) this.#stop({ isStopping: true });
     this.#running++;
     try {
       // Each step returns in a turn of its own, even in a replay, so that the next steps of two branches never look like one batch.
@@ -237,7 +232,6 @@ export class TaskSteps implements Rules {
         step.value ??= [];
         step.total ??= calls.length;
         if (step.total === 0) return this.#end(step);
-        this.#attempt.sends.hasProvisionalChildren = true;
         await sendRound(this.#client, this.#attempt, step, calls).catch((error) => this.#stop({ error }));
         return this.#suspend(step, { children: true });
       });

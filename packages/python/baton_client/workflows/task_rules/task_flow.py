@@ -91,11 +91,10 @@ class TaskFlow(Flow):
             return None
         if not self.verdict:
             return None
-        if self.verdict.name and has_left_wait_for(failure):
+        if has_left_wait_for(failure):
             raise GiveUp(f"the time limit around {self.verdict.name!r} would have no effect; {_NO_RACE}")
         self._errors.keep()
-        if self.verdict.name:
-            self._steps.put(self._open_wait)
+        self._steps.put(self._open_wait)
         return self._steps.saved_by(self.verdict.release)
 
     def reason_prefix(self, error: BaseException) -> str:
@@ -129,21 +128,11 @@ class TaskFlow(Flow):
             if "end" in step:
                 return step["value"]
             self.context.check_stop()
-            if not self._must_hand_over():
-                with inside_step(name, suffix):
-                    return await self._run_step(waiter, step, function)
+            with inside_step(name, suffix):
+                return await self._run_step(waiter, step, function)
         finally:
             with self.lock:
                 del self._running[name]
-        await self._await_steps(waiter)  # A TaskGroup would cancel them.
-        with self.lock:
-            if self._must_hand_over():  # A suspension ends the time to live, which a plain release would not.
-                self.stop(Pause({"op": "release", "delay": 0.001}))
-        return await self._take_step(waiter, step, suffix, function)
-
-    def _must_hand_over(self) -> bool:
-        """A hand-over would start provisional children, and the replay would send them again."""
-        return self.context.is_draining and not self.context.sends.has_provisional_children
 
     async def _run_step(self, waiter: Waiter, step: Object, function: Callable[[], Any]) -> Any:
         try:
@@ -190,7 +179,6 @@ class TaskFlow(Flow):
             with self._only_wait(step), self.fatal_errors():
                 step.setdefault("value", [])
                 if step.setdefault("total", len(calls)) > 0:
-                    self.context.sends.has_provisional_children = True
                     await send_round(waiter, self.context, parent, step, calls)
                     await self._suspend(waiter, step, {"op": "release", "children": True})
                 await self._end(waiter, step)
