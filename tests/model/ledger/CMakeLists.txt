@@ -6,6 +6,7 @@ add_library(baton_ledger_model STATIC
   generator.cc
   generator_agents.cc
   generator_copies.cc
+  generator_inboxes.cc
   generator_wishes.cc
   generator_workflows.cc
   oracle.cc
@@ -13,6 +14,7 @@ add_library(baton_ledger_model STATIC
   oracle_agents.cc
   oracle_copies.cc
   oracle_family.cc
+  oracle_inboxes.cc
   oracle_lanes.cc
   oracle_match.cc
   oracle_members.cc

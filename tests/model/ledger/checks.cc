@@ -36,6 +36,10 @@ std::string text(const Uuid& id) { return to_string(id); }
 std::string text(const Signal& signal) { return signal.name + "=" + signal.value; }
 std::string text(Millis value) { return std::to_string(value.count()); }
 std::string text(const ResultPlace& place) { return std::to_string(place.lsn.value()); }
+std::string text(const Arrival& news) {
+  return *complain(news.name, "=", news.value, " #", news.number, " at ", news.clock_ms,
+                   news.starts ? " starts" : "");
+}
 template <class Tag, class Rep>
 std::string text(StrongId<Tag, Rep> id) {
   return std::to_string(id.value());
@@ -98,6 +102,7 @@ Complaint same(const OperationsOutcome& a, const OperationsOutcome& b) {
     BATON_SAME("operation seq", a.outcomes[i].seq, b.outcomes[i].seq);
     BATON_SAME("operation code", a.outcomes[i].code, b.outcomes[i].code);
     BATON_SAME("finished_unknown", a.outcomes[i].finished_unknown, b.outcomes[i].finished_unknown);
+    BATON_SAME("news after a save", a.outcomes[i].news, b.outcomes[i].news);
   }
   return {};
 }
@@ -112,6 +117,7 @@ Complaint same(const ActOutcome& a, const ActOutcome& b) {
   for (std::size_t i = 0; i < a.items.size(); ++i) {
     BATON_SAME("acted code", a.items[i].status.code(), b.items[i].status.code());
     BATON_SAME("acted state", a.items[i].state, b.items[i].state);
+    BATON_SAME("signal ignored", a.items[i].ignored, b.items[i].ignored);
   }
   return {};
 }
@@ -154,6 +160,7 @@ Complaint same(const Grant& a, const Grant& b) {
   BATON_SAME("checkpoint's token", a.checkpoint_token, b.checkpoint_token);
   BATON_SAME("granted signals", a.signals, b.signals);
   BATON_SAME("granted with steps", a.has_steps, b.has_steps);
+  BATON_SAME("granted pieces", a.checkpoint_pieces, b.checkpoint_pieces);
   BATON_SAME("percent", a.percent, b.percent);
   BATON_SAME("progress", a.progress, b.progress);
   return {};
@@ -171,6 +178,18 @@ Complaint same_lost(const std::vector<LostClaim>& a, const std::vector<LostClaim
     BATON_SAME("loser's conn_epoch", a[i].conn_epoch, b[i].conn_epoch);
     BATON_SAME("why it was lost", static_cast<std::uint32_t>(a[i].cause),
                static_cast<std::uint32_t>(b[i].cause));
+  }
+  return {};
+}
+
+// The oracle tells only the pieces that were dropped, and the ledger's hints may say more.
+Complaint has_freed(const std::vector<Freed>& real, const std::vector<Freed>& pieces) {
+  for (const Freed& piece : pieces) {
+    const auto is_it = [&piece](const Freed& one) {
+      return one.payloads == 0 && one.shard == piece.shard && one.at == piece.at &&
+             one.bytes == piece.bytes;
+    };
+    if (std::ranges::none_of(real, is_it)) return complain("piece ", piece.at, " is not freed");
   }
   return {};
 }
@@ -256,11 +275,15 @@ Complaint same_wishes(const TaskView& view, const TaskId id, const OracleTask& t
 Complaint same_flow(const TaskView& view, const OracleTask& task, const Oracle& expected) {
   const OracleWait wait = task.wait.value_or(OracleWait());
   BATON_SAME("suspended", view.suspended, task.wait.has_value());
-  BATON_SAME("awaited signal", view.waits_for_signal, wait.signal);
+  BATON_SAME("awaited signal", view.waits_for_signal, wait.news ? std::string() : wait.signal);
+  BATON_SAME("name of the wait", view.waits_at, wait.news ? wait.signal : std::string());
   BATON_SAME("waits for children", view.waits_for_children, wait.children);
   BATON_SAME("signals", view.signals, task.signal_list());
-  BATON_SAME("checkpoint", view.checkpoint_bytes, task.checkpoint.bytes);
-  BATON_SAME("has steps", view.has_steps, task.has_steps);
+  BATON_SAME("checkpoint", view.checkpoint_bytes, task.checkpoint_bytes());
+  BATON_SAME("has steps", view.has_steps, task.has_steps || !task.pieces.empty());
+  BATON_SAME("pieces", view.checkpoint_pieces, task.pieces.size());
+  BATON_SAME("unread messages", view.unread_messages, task.inbox.size());
+  BATON_SAME("cancel requested", view.cancel_requested, task.cancel_requested);
   TaskId last = task.replaced_by;
   while (last && expected.tasks.at(last).kept && expected.tasks.at(last).replaced_by)
     last = expected.tasks.at(last).replaced_by;
@@ -308,6 +331,58 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   if (task.kept) BATON_SAME("result", view.result, task.result);
   if (Complaint c = same_flow(view, task, expected)) return c;
   return same_wishes(view, id, task, expected);
+}
+
+// Compares what a workflow's worker reads.
+Complaint same_inbox(const WorkflowInfo& info, const OracleTask& task, const Oracle& expected) {
+  BATON_SAME("clock", info.clock_ms, expected.real + task.ahead);
+  BATON_SAME("news", info.news, task.news);
+  BATON_SAME("messages", text(info.messages), text(task.inbox));
+  std::vector<Arrival> signals;
+  for (const auto& [name, value] : task.signals) {
+    const auto known = task.signal_arrivals.find(name);
+    signals.push_back(known == task.signal_arrivals.end() ? Arrival{name} : known->second);
+    signals.back().value = value;
+  }
+  BATON_SAME("arrivals of signals", text(info.signals), text(signals));
+  std::vector<std::uint32_t> sizes;
+  for (const Piece& piece : task.pieces) sizes.push_back(piece.place.bytes);
+  BATON_SAME("sizes of pieces", info.piece_bytes, sizes);
+  BATON_SAME("cancel requested", info.cancel_requested, task.cancel_requested);
+  BATON_SAME("redrives", info.redrives, task.redrives);
+  BATON_SAME("forced", info.forced, task.forced);
+  if (!task.may_run_again()) return {};
+  const QueueSettings& queue = expected.of_queue.at(task.queue).settings;
+  const TaskOptions& own = task.options;
+  const auto first_set = [](auto one, auto other) { return one != decltype(one){} ? one : other; };
+  BATON_SAME("attempt limit", info.attempt_limit,
+             first_set(own.max_attempts, first_set(own.max_total_attempts, queue.max_attempts)));
+  BATON_SAME("least backoff", info.backoff_min, first_set(own.backoff_min, queue.backoff_min));
+  BATON_SAME("most backoff", info.backoff_max,
+             first_set(own.backoff_max, std::max(queue.backoff_max, own.backoff_min)));
+  BATON_SAME("holds", info.holds_uncertain, queue.on_uncertain == OnUncertain::kHold);
+  return {};
+}
+
+// A manager must keep exactly the current pieces, and those of a claim that may still save them.
+Complaint same_verdicts(const Ledger& real, TaskId id, const OracleTask& task) {
+  const auto verdict = [&](const Piece& piece) {
+    return real.settle(id, piece.token, RecordKind::kCheckpoint, piece.place.shard,
+                       piece.place.lsn);
+  };
+  for (const Piece& piece : task.pieces) {
+    if (verdict(piece) != SettleVerdict::kKeep)
+      return complain("piece ", text(piece.place), " is not kept");
+    BATON_SAME("bytes of a piece",
+               real.record_bytes(id, RecordKind::kCheckpoint, piece.place.shard, piece.place.lsn),
+               piece.place.bytes);
+  }
+  for (const Piece& piece : task.dropped_pieces) {
+    const bool is_open = task.state == TaskState::kClaimed && task.token == piece.token;
+    if (verdict(piece) != (is_open ? SettleVerdict::kOpen : SettleVerdict::kDrop))
+      return complain("the dropped piece ", text(piece.place), " has another verdict");
+  }
+  return {};
 }
 
 Complaint same_detail(const QueueDetailView& view, const Oracle& expected) {
@@ -528,6 +603,7 @@ Complaint compare_effects(const Effects& real, const Effects& expected, Rules ru
   if (const Complaint c = same_changes(changes_of(real, rules), changes_of(expected, rules)))
     return c;
   if (const Complaint c = same_lost(real.lost, expected.lost)) return c;
+  if (const Complaint c = has_freed(real.freed, expected.freed)) return c;
   BATON_SAME("presence", presence_of(real), presence_of(expected));
   if (real.timeouts != expected.timeouts) return complain("the timeouts differ");
   if (real.wakes != expected.wakes) return complain("the wakes differ");
@@ -541,6 +617,12 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
       return complain("task ", text(id), " is not found: ", view.status().to_string());
     if (const auto c = prefixed("task " + text(id), same_task(view.value(), id, task, expected)))
       return c;
+  }
+  for (const TaskId id : expected.workflows) {
+    const OracleTask& task = expected.tasks.at(id);
+    Complaint c = same_inbox(real.workflow(id, Millis(0)), task, expected);
+    if (!c) c = same_verdicts(real, id, task);
+    if (c) return prefixed("workflow " + text(id), c);
   }
   std::map<std::string, CatalogItem> catalog;
   for (const CatalogItem& item : real.list_catalog("", SIZE_MAX).items) catalog[item.name] = item;
@@ -590,6 +672,12 @@ Complaint compare_state(const Ledger& real, const Oracle& expected) {
     for (const auto& [name, value] : task.signals) signal_bytes += name.size() + value.size() + 100;
   }
   BATON_SAME("bytes of signals", real.shared_use().signal_bytes, signal_bytes);
+  std::size_t message_bytes = 0;
+  for (const TaskId id : expected.workflows) {
+    const OracleTask& task = expected.tasks.at(id);
+    if (task.may_run_again()) message_bytes += task.inbox_bytes() + 100 * task.inbox.size();
+  }
+  BATON_SAME("bytes of messages", real.shared_use().message_bytes, message_bytes);
   const LedgerTotals totals = real.totals();
   BATON_SAME("sessions", totals.sessions, std::uint64_t{expected.sessions.size()});
   BATON_SAME("superseded", totals.superseded, expected.superseded);
@@ -678,7 +766,9 @@ Complaint InvariantChecker::check_transition(const Transition& t) {
                        task.state == TaskState::kVoid;
     if (final)
       return complain("I6: task ", text(id), " was ", text(task.state), " and is ", text(t.to));
-    if (t.cause == Cause::kSignal) continue;
+    if (t.cause == Cause::kSignal || t.cause == Cause::kMessage ||
+        t.cause == Cause::kCancelRequested)
+      continue;
     if (task.state != t.from) {
       return complain("I7: task ", text(id), " leaves ", text(t.from), " but is ",
                       text(task.state));

@@ -28,6 +28,7 @@ Entry Generator::next(Lsn index) {
   }
   const std::uint64_t batches = 1 + random_.below(3);
   for (std::uint64_t i = 0; i < batches; ++i) entry.batches.push_back(batch());
+  if (inboxes_ && oracle_.since(Rules::k8) && random_.one_in(150)) entry.batches.push_back(flood());
   if (users_) add_users(entry);
   if (polls_) add_poll_steps(entry);
   return entry;
@@ -252,7 +253,8 @@ Command Generator::shard_register() {
 
 Command Generator::manager_command(const std::string& manager) {
   if (auto command = copies_command(manager)) return *std::move(command);
-  if (workflows_ && chance(50)) return workflow_command(manager);
+  if (inboxes_ && oracle_.since(Rules::k8) && chance(40)) return inbox_command(manager);
+  if (workflows_ && chance(inboxes_ ? 30 : 50)) return workflow_command(manager);
   if (marks_ && chance(8)) return MovePosition{mark(), random_.below(3)};
   if (auto wished = wished_command(manager)) return *std::move(wished);
   const std::uint64_t dice = random_.below(100);

@@ -63,6 +63,11 @@ class Generator {
     workflows_ = wishes_.acts = true;
     wishes_.routing = false;
   }
+  // Adds to those: checkpoints in pieces, messages and requests to cancel.
+  void use_inboxes() {
+    use_workflows();
+    inboxes_ = wishes_.keys = true;
+  }
   // Remembers the granted tokens, for later valid and invalid operations.
   void learn(const Effects& effects);
 
@@ -116,6 +121,15 @@ class Generator {
   Command set_rate();
   TaskId any_that(const std::function<bool(const OracleTask&)>& fits);
 
+  // generator_inboxes.cc
+  Command inbox_command(const std::string& manager);
+  TaskId addressee();
+  ActOn message(TaskId task);
+  Command repeated_message();
+  Batch flood();
+  Command workflow_step(TaskId id);
+  std::uint64_t add_piece(const OracleTask& task, std::uint64_t pieces, WorkflowOptions& options);
+
   // generator_copies.cc
   std::optional<Command> copies_command(const std::string& manager);
   Command move_command();
@@ -145,6 +159,8 @@ class Generator {
   std::vector<Grant> grants_;  // all grants so far, newest last
   std::map<SessionId, std::uint64_t> seqs_;
   std::map<ProducerId, std::uint64_t> producer_seqs_;
+  std::vector<std::pair<std::int64_t, ActOn>> messages_;  // with the real time of their first use
+  std::uint64_t serial_ = 0;  // for the ids of messages and the places of pieces
   std::uint64_t lives_ = 0;
   std::uint64_t boot_ = 1;          // the boot id of the center's machine
   std::int64_t clock_ = 3'600'000;  // its monotonic clock
@@ -157,6 +173,7 @@ class Generator {
   bool polls_ = false;
   bool retention_ = false;
   bool workflows_ = false;
+  bool inboxes_ = false;
 };
 
 }  // namespace baton::center::model

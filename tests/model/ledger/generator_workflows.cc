@@ -50,6 +50,7 @@ void Generator::add_flow(CreatedRun& run) {
     options.parent_token = oracle_.tasks.at(parent).token;
     options.with_completion = chance(70);
     options.awaited = chance(90);
+    options.over_limit = inboxes_ && oracle_.since(Rules::k8) && chance(15);
     run.priority = 9;  // so that they end while their parent lives
   } else if (!options.parent && chance(50)) {
     options.latest = true;

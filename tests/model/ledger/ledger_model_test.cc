@@ -83,6 +83,7 @@ struct Uses {
   bool workflows = false;
   bool polls = false;
   bool retention = false;
+  bool inboxes = false;
 };
 
 // Runs one seed and returns the first complaint, if any. It is finalized after two thirds.
@@ -100,6 +101,7 @@ Complaint run(std::uint64_t seed, std::uint64_t entries, Rules first, Uses uses)
   if (uses.workflows) generator.use_workflows();
   if (uses.polls) generator.use_polls();
   if (uses.retention) generator.use_retention();
+  if (uses.inboxes) generator.use_inboxes();
   CrashingLedger real(random.fork());
   InvariantChecker checker;
   // One auditor sees everything, one restarts from each restored ledger, and one from nothing.
@@ -197,6 +199,12 @@ TEST_CASE("the ledger does what the oracle does, with finished_max and dead task
   check_runs(Rules::k7, 2, {.workflows = true, .retention = true});
 }
 
+TEST_CASE("the ledger does what the oracle does, with pieces, messages and requests to cancel") {
+  check_runs(kRulesNewest, 9, {.inboxes = true});
+  check_runs(kRulesNewest, 3, {.restores = true, .retention = true, .inboxes = true});
+  check_runs(Rules::k7, 2, {.inboxes = true});
+}
+
 // Returns true if the invariants alone detect the planted mistake.
 bool breaks_invariants(Mistake mistake) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
@@ -225,6 +233,7 @@ void check_mistakes(Mistake first, Mistake last) {
     generator.use_agents(first == Mistake::kFeedsOverloaded);
     if (first == Mistake::kLateSaveWins) generator.use_workflows();
     if (first == Mistake::kHolderExpires) generator.use_retention();
+    if (first == Mistake::kAnyKeep) generator.use_inboxes();
     std::map<int, Oracle> wrong;
     for (const int n : hidden) wrong.emplace(n, Oracle(static_cast<Mistake>(n)));
     for (std::uint64_t i = 1; i <= 300 && !hidden.empty(); ++i) {
@@ -241,6 +250,7 @@ void check_mistakes(Mistake first, Mistake last) {
 TEST_CASE("the comparison tells a ledger with any mistake planted from a right one") {
   SECTION("tasks") { check_mistakes(Mistake::kNoFencing, Mistake::kNoTotalAttempts); }
   SECTION("agents") { check_mistakes(Mistake::kFeedsOverloaded, Mistake::kFlaps); }
+  SECTION("inboxes") { check_mistakes(Mistake::kAnyKeep, Mistake::kCancelSparesChildren); }
   if (!testing::is_slow_run()) return;
   SECTION("workflows") { check_mistakes(Mistake::kLateSaveWins, Mistake::kIdleKeyForgets); }
   SECTION("dead tasks") { check_mistakes(Mistake::kHolderExpires, Mistake::kDependencyExpires); }

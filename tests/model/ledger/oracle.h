@@ -124,6 +124,14 @@ enum class Mistake {
   kHolderExpires,      // a dead task expires although it holds its ordering key
   kChildExpires,       // a dead task expires although its parent is unfinished
   kDependencyExpires,  // a dead task expires although another waits to run after it
+  // These need Generator::use_inboxes().
+  kAnyKeep,               // a save may keep more pieces than there are
+  kIdEndsWithTask,        // a repeated message is refused once its task has ended
+  kEndlessInbox,          // an inbox is never full
+  kEndedTaskKeepsKey,     // a refused message with `starts` does not free the key
+  kAckIgnoresStart,       // an ack completes a task that has an unread message with `starts`
+  kNewsWakesNobody,       // news do not end a wait for them
+  kCancelSparesChildren,  // a request to cancel is not passed on
 };
 
 std::set<std::string> in_lower_case(const std::vector<std::string>& words);
@@ -138,6 +146,7 @@ class Oracle {
 
   // ---- read by the generator and the comparison ----
   std::map<TaskId, OracleTask> tasks;  // every task ever reported
+  std::set<TaskId> workflows;          // those that ever had a piece, a signal or other news
   std::map<ShardId, OracleShard> shards;
   std::map<std::string, OracleManager> managers;  // removed ones under "removed:<name>:<n>"
   std::map<SessionId, OracleSession> sessions;
@@ -384,6 +393,18 @@ class Oracle {
   bool break_circle(const std::vector<TaskId>& circle);
   void break_circles(TaskId id = {});
 
+  // oracle_inboxes.cc
+  [[nodiscard]] bool save_fits(const OracleTask& task, const Operation& save) const;
+  void save_piece(TaskId id, const Operation& save);
+  void drop_pieces(OracleTask& task, std::size_t keep);
+  void forget_workflow(OracleTask& task);
+  baton::Arrival count_news(TaskId id, const std::string& name);
+  void wake_by_news(TaskId id, Cause cause);
+  Status message(TaskId id, const TaskMessage& sent);
+  void free_key(TaskId id);
+  Status request_cancel(TaskId id);
+  bool end_as_workflow(TaskId id, const Operation& op);
+
   // oracle_act.cc
   ActOutcome act_on(const ActOn& c);
   Status act(TaskId id, const ActOn& c);
@@ -500,6 +521,7 @@ class Oracle {
   std::deque<Birth> births_;      // ended claims whose children have not been notified
   std::deque<Telling> tellings_;  // ended tasks that have not been announced
   std::vector<TaskId> let_go_;    // children that their parents no longer need
+  std::set<TaskId> to_cancel_;    // children that get their parent's request to cancel
   std::vector<std::pair<std::string, QueueId>> names_;  // queue names in the current Created
   std::map<QueueId, std::string> former_names_;         // the names of removed queues
   // Candidates for the next settle(): tasks, queues with ready tasks, and sessions with credit.

@@ -18,11 +18,15 @@ ActOutcome Oracle::act_on(const ActOn& c) {
       outcome.items.push_back(
           {{never ? ErrorCode::kNotFound : ErrorCode::kUnavailable, ""}, TaskState::kNone});
     } else if (tasks[id].finished() && !tasks[id].kept) {
-      outcome.items.push_back({conflict(), TaskState::kNone});
+      const bool may_be_repeated = c.action == TaskAction::kMessage;
+      outcome.items.push_back({may_be_repeated ? act(id, c) : conflict(), TaskState::kNone});
     } else {
       const Status status = act(id, c);
       const bool ends = c.action == TaskAction::kCancel || c.action == TaskAction::kDiscard;
-      outcome.items.push_back({status, ends && status.ok() ? TaskState::kCancelled : seen(id)});
+      const bool ignored = c.action == TaskAction::kSignal && status.ok() &&
+                           tasks[id].signals.at(c.signal.name) != c.signal.value;
+      outcome.items.push_back(
+          {status, ends && status.ok() ? TaskState::kCancelled : seen(id), ignored});
     }
   }
   return outcome;
@@ -72,9 +76,17 @@ Status Oracle::act(TaskId id, const ActOn& c) {
     case TaskAction::kSignal:
       if (!since(Rules::k7)) break;
       return signal(id, c.signal);
+    case TaskAction::kMessage:
+      if (!since(Rules::k8)) break;
+      return message(id, c.message);
+    case TaskAction::kRequestCancel:
+      if (!since(Rules::k8)) break;
+      return request_cancel(id);
     case TaskAction::kRunNow:
       if (!since(Rules::k6)) break;
       if (task.state != TaskState::kDelayed) return conflict();
+      if (task.wait && task.wait->news)
+        task.ahead += std::max(task.wait->until.value_or(real), real) - real;
       if (!task.backs_off) {
         move(id, TaskState::kReady, Cause::kRunNow, {}, {});
       } else if (!has(Mistake::kBackoffIsBinding)) {
@@ -102,6 +114,10 @@ Status Oracle::redrive(TaskId id, bool force) {
   task.failures = 0;
   task.reason = "";
   task.redriven = true;
+  if (!task.pieces.empty()) {
+    ++task.redrives;
+    task.forced = force;
+  }
   task.after.clear();
   task.ttl_at = task.total_at = 0;
   if (task.bond) task.bond = Bond::kOpen;  // even if an operator has dismissed its failure

@@ -256,6 +256,7 @@ void Oracle::do_jobs() {
     for (const TaskId id : dependents) tell_dependent(id, telling.task, telling.failed);
   }
   for (const TaskId child : std::exchange(let_go_, {})) hand_to_queue(child);
+  for (const TaskId child : std::exchange(to_cancel_, {})) static_cast<void>(request_cancel(child));
 }
 
 }  // namespace baton::center::model

@@ -101,6 +101,7 @@ void Oracle::grant(TaskId id, const SessionId& session_id, LineId line_id) {
   grant.time_limit = Millis(time_limit(task));
   grant.signals = task.signal_list();
   grant.has_steps = task.has_steps;
+  grant.checkpoint_pieces = static_cast<std::uint32_t>(task.pieces.size());
   grant.percent = task.percent;
   grant.progress = task.progress;
   if (task.checkpoint) {

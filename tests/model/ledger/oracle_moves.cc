@@ -21,6 +21,7 @@ void Oracle::move(TaskId id, TaskState to, Cause cause, Token token, SessionId s
     births_.push_back({id, task.token, cause == Cause::kAck || cause == Cause::kSuspended});
   }
   task.state = to;
+  if (to == TaskState::kVoid || from == TaskState::kQuarantined) forget_workflow(task);
   if (to == TaskState::kReady || !task.may_run_again()) task.wait.reset();
   if (!task.waits() && !has(Mistake::kReplacesBegun)) task.replaceable = false;
   if (to == TaskState::kClaimed) {
@@ -84,6 +85,9 @@ void Oracle::end(TaskId id, TaskState to, Cause cause, Token token, SessionId se
   }
   let_children_go(id);
   task.signals.clear();
+  task.signal_arrivals.clear();
+  task.cancel_requested = false;
+  for (baton::Arrival& message : task.inbox) message.value.clear();
   if (!task.has_steps) task.checkpoint = {};
   task.progress.clear();
   task.percent = 0;
@@ -96,19 +100,19 @@ void Oracle::remember(TaskId id, Cause cause) {
   OracleTask& task = tasks[id];
   OracleQueue& queue = queue_of(task);
   const KeepFinished keep = queue.settings.keep;
-  const bool by_choice =
-      cause == Cause::kPurged || cause == Cause::kDiscarded || cause == Cause::kDeadTooLong;
+  const bool by_choice = cause == Cause::kPurged || cause == Cause::kDiscarded ||
+                         (cause == Cause::kDeadTooLong && task.inbox.empty());
+  const bool on_request = cause == Cause::kCancelled || cause == Cause::kCleanedUp;
   const bool wanted = keep == KeepFinished::kAll || cause == Cause::kReplaced ||
                       (keep == KeepFinished::kResults &&
-                       (task.result || task.writer_killed || cause == Cause::kCancelled));
+                       (task.result || task.writer_killed || on_request || !task.inbox.empty()));
   task.queue_keeps = wanted && !by_choice;
   task.kept_for_parent = task.options.awaited && tasks[task.options.parent].may_run_again();
   task.kept = true;
   if (since(Rules::k5)) task.kept_parent = task.options.parent;
   const std::uint64_t room = queue.settings.keep_bytes;
-  const bool fits = room == 0 || task.bytes + finished_bytes(task) <= room;
-  task.keeps_payload =
-      keep == KeepFinished::kAll || (since(Rules::k6) && cause == Cause::kCancelled && fits);
+  const bool has_room = room == 0 || task.bytes + finished_bytes(task) <= room;
+  task.keeps_payload = keep == KeepFinished::kAll || (since(Rules::k6) && on_request && has_room);
   if (!task.kept_for_parent) hand_to_queue(id);
 }
 
@@ -123,12 +127,14 @@ void Oracle::hand_to_queue(TaskId id) {
 }
 
 std::uint64_t Oracle::finished_bytes(const OracleTask& task) const {
-  return (task.keeps_payload ? task.bytes : 0) + task.result.bytes + task.checkpoint.bytes;
+  return (task.keeps_payload ? task.bytes : 0) + task.result.bytes + task.checkpoint_bytes() +
+         task.inbox_bytes();
 }
 
 void Oracle::forget(TaskId id) {
   OracleTask& task = tasks[id];
   task.kept = false;
+  forget_workflow(task);
   task.newer = {};
   task.forgotten_at_level_1 = !since(Rules::k5);
   task.reason = "";

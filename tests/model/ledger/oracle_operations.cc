@@ -51,6 +51,8 @@ OperationsOutcome Oracle::operations(const SessionOperations& c) {
     if (result.code == ErrorCode::kUnavailable || result.code == ErrorCode::kDenied)
       session.outcomes.erase(op.seq);
     outcome.outcomes.push_back(result);
+    if (result.code == ErrorCode::kOk && op.workflow && op.workflow->keep)
+      outcome.outcomes.back().news = tasks.at(op.task).news;
     const bool current = !session.manager.empty() && is_online(session.manager) &&
                          managers[session.manager].incarnation == session.incarnation;
     const bool anticipates = op.wants_next && op.kind != OperationKind::kExtend &&
@@ -98,6 +100,7 @@ OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) 
 
 OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operation& op) {
   sessions[task.session].seen = now;
+  if (end_as_workflow(id, op)) return outcome_of(op, ErrorCode::kOk);
   const bool may_hold =
       op.kind == OperationKind::kRelease || (op.kind == OperationKind::kNack && since(Rules::k7));
   if (may_hold && op.cut_off && queue_of(task).settings.on_uncertain == OnUncertain::kHold &&
@@ -137,11 +140,14 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
       task.postponed = true;
       task.has_migrated = task.lost_its_agent = false;
       break;
-    case OperationKind::kSuspend:
-      if (!since(Rules::k7) || op.children == (op.delay || !op.signal.empty()))
+    case OperationKind::kSuspend: {
+      const bool for_news = op.workflow && op.workflow->news;
+      if (!since(Rules::k7) || (!for_news && op.children == (op.delay || !op.signal.empty())))
         return outcome_of(op, ErrorCode::kInvalidArgument);
+      if (!save_fits(task, op)) return outcome_of(op, ErrorCode::kConflict);
       suspend(id, op);
       break;
+    }
     case OperationKind::kHandOver:
       move_claim(id, target_of(id, ""), Cause::kMigrated);
       break;
@@ -160,6 +166,7 @@ OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operat
         task.deadline = std::max(task.deadline, attempt_end(task) + op.grace.count() + 1000);
       break;
     case OperationKind::kSave:
+      if (!save_fits(task, op)) return outcome_of(op, ErrorCode::kConflict);
       start(task, id);
       save(task, id, op);
       break;
@@ -234,8 +241,7 @@ void Oracle::nack(OracleTask& task, TaskId id, const Operation& op) {
 }
 
 void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
-  const bool is_late = op.save_number != 0 && op.save_number <= task.save_number;
-  if (is_late && !has(Mistake::kLateSaveWins)) return;
+  if (task.is_late(op) && !has(Mistake::kLateSaveWins)) return;
   task.save_number = std::max(task.save_number, op.save_number);
   task.lost_its_agent = false;
   if (op.percent || !op.progress.empty()) {
@@ -246,11 +252,15 @@ void Oracle::save(OracleTask& task, TaskId id, const Operation& op) {
   if (op.step) {
     if (!has(Mistake::kStepKeepsFailures)) task.failures = task.expiries = 0;
     task.reason = "";
-    if (!has(Mistake::kStepKeepsChildren)) let_children_go(id);
   }
-  task.checkpoint = op.result;
-  task.has_steps = op.result && (task.has_steps || op.step || op.kind == OperationKind::kSuspend);
-  task.checkpoint_token = task.token;
+  if (op.workflow && op.workflow->keep) {
+    save_piece(id, op);
+  } else {
+    if (op.step && !has(Mistake::kStepKeepsChildren)) let_children_go(id);
+    task.checkpoint = op.result;
+    task.has_steps = op.result && (task.has_steps || op.step || op.kind == OperationKind::kSuspend);
+    task.checkpoint_token = task.token;
+  }
   effects_.transitions.push_back(
       {id, 1, TaskState::kClaimed, TaskState::kClaimed, Cause::kSaved, task.token, task.session});
 }

@@ -405,6 +405,7 @@ ErrorCode Oracle::check_links(TaskId id, const CreatedRun& run) {
       children_with(options.parent, Bond::kOpen) + children_pending(options.parent);
   if (open >= kChildrenMax) return ErrorCode::kTooLarge;
   const OracleTask& holder = parent->second;
+  if (options.over_limit && name_queue(run) != holder.queue) return ErrorCode::kInvalidArgument;
   const bool never_runs = options.awaited && holder.order_key && name_queue(run) == holder.queue &&
                           holder.order_key == options.order_key &&
                           (!options.order_key.empty() || queue_of(holder).settings.ordered);
@@ -419,7 +420,7 @@ OracleKey* Oracle::find_key(const std::string& queue_name, const Uuid& hash) {
   // A key that expired and was reused is listed twice. The newer entry counts.
   const auto key = std::find_if(queue.keys.rbegin(), queue.keys.rend(),
                                 [&](const OracleKey& key) { return key.hash == hash; });
-  if (key == queue.keys.rend()) return nullptr;
+  if (key == queue.keys.rend() || key->given_up) return nullptr;
   const bool over = key->at * 1000 + window <= led && !has(Mistake::kKeysForEver);
   const bool is_kept = queue.settings.keep_unfinished_keys && tasks.at(key->task).unfinished();
   return (over || key->pushed_out) && !is_kept ? nullptr : &*key;
@@ -461,8 +462,8 @@ void Oracle::add_key(const std::string& queue_name, const Uuid& hash, TaskId tas
         std::cmp_greater_equal(queue.keys.end() - oldest, queue.settings.key_count) &&
         !has(Mistake::kKeysWithoutLimit);
     if (!over && !too_many) break;
-    const bool is_reused =
-        oldest->hash == hash || std::ranges::count(queue.keys, oldest->hash, &OracleKey::hash) > 1;
+    const bool is_reused = oldest->given_up || oldest->hash == hash ||
+                           std::ranges::count(queue.keys, oldest->hash, &OracleKey::hash) > 1;
     oldest->pushed_out =
         queue.settings.keep_unfinished_keys && !is_reused && tasks.at(oldest->task).may_run_again();
     if (!oldest->pushed_out) queue.keys.erase(oldest);

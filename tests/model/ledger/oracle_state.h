@@ -13,6 +13,7 @@
 #include "center/core/command.h"
 #include "center/core/effects.h"
 #include "center/core/shard_group.h"
+#include "center/core/views.h"
 
 namespace baton::center::model {
 
@@ -24,6 +25,7 @@ struct OracleWait {
   std::optional<std::int64_t> until;  // real time
   std::string signal;
   bool children = false;
+  std::optional<std::uint64_t> news{};  // Later news end the wait, and `signal` is only its name.
 };
 
 struct OracleTask {
@@ -107,6 +109,31 @@ struct OracleTask {
   bool is_untold = false;    // It is dead, and no worker knows that.
   std::int64_t died_at = 0;  // in Oracle::led; 0 if it died below level 8
 
+  std::vector<Piece> pieces;
+  std::vector<Piece> dropped_pieces;
+  std::vector<Arrival> inbox;
+  std::map<std::string, Arrival> signal_arrivals;  // of the signals from level 8 on
+  std::set<std::string> message_ids;
+  std::uint64_t news = 0;
+  std::uint64_t last_start = 0;  // the number of the newest message with `starts`
+  std::int64_t ahead = 0;        // of its clock, beyond real time
+  std::uint32_t redrives = 0;
+  bool forced = false;
+  bool cancel_requested = false;
+
+  [[nodiscard]] std::uint32_t checkpoint_bytes() const {
+    std::uint32_t sum = checkpoint.bytes;
+    for (const Piece& piece : pieces) sum += piece.place.bytes;
+    return sum;
+  }
+  [[nodiscard]] std::size_t inbox_bytes() const {
+    std::size_t sum = 0;
+    for (const Arrival& message : inbox) sum += message.name.size() + message.value.size();
+    return sum;
+  }
+  [[nodiscard]] bool is_late(const Operation& save) const {
+    return save.save_number != 0 && save.save_number <= save_number;
+  }
   [[nodiscard]] bool may_run_again() const { return unfinished() || state == TaskState::kDead; }
   [[nodiscard]] std::vector<Signal> signal_list() const {
     std::vector<Signal> list;
@@ -292,6 +319,7 @@ struct OracleKey {
   std::uint64_t content = 0;
   std::int64_t at = 0;      // real time without outages, in whole seconds
   bool pushed_out = false;  // It counts only while its task is unfinished.
+  bool given_up = false;    // It names no task any more, but still takes its place in the list.
 };
 
 // The nanoseconds of a rate that claims had taken in advance at one moment.

@@ -13,6 +13,7 @@ void Oracle::suspend(TaskId id, const Operation& op) {
   if (is_gone(id)) return come_back(id, Cause::kSuspended, task.token, task.session);
   if (!has(Mistake::kSuspendIsMortal)) task.ttl_at = task.wait_timeout = 0;
   OracleWait& wait = task.wait.emplace(OracleWait{std::nullopt, op.signal, op.children});
+  if (op.workflow) wait.news = op.workflow->news;
   if (op.delay) wait.until = real + op.delay->count();
   move(id, follow_wait(id), Cause::kSuspended, task.token, task.session);
   task.postponed = true;
@@ -28,7 +29,8 @@ TaskState Oracle::follow_wait(TaskId id) {
   if (!task.wait) return TaskState::kReady;
   const OracleWait wait = *task.wait;
   const bool is_over =
-      (wait.until && *wait.until <= real) || task.signals.contains(wait.signal) ||
+      (wait.until && *wait.until <= real) ||
+      (wait.news ? task.news > *wait.news : task.signals.contains(wait.signal)) ||
       (has(Mistake::kAnySignalWakes) && !wait.signal.empty() && !task.signals.empty()) ||
       (wait.children && children_with(id, Bond::kOpen) + children_pending(id) == 0);
   if (is_over) return TaskState::kReady;
@@ -50,9 +52,11 @@ Status Oracle::signal(TaskId id, const Signal& sent) {
   }
   if (task.signals.size() == 32) return {ErrorCode::kTooLarge, ""};
   task.signals[sent.name] = sent.value;
-  effects_.transitions.push_back(
-      {id, 1, TaskState::kNone, TaskState::kNone, Cause::kSignal, {}, {}});
-  if (task.waits() && task.wait && task.wait->signal == sent.name) unblock(id, Cause::kSignalled);
+  workflows.insert(id);
+  if (since(Rules::k8)) task.signal_arrivals[sent.name] = count_news(id, sent.name);
+  wake_by_news(id, Cause::kSignal);
+  if (task.waits() && task.wait && !task.wait->news && task.wait->signal == sent.name)
+    unblock(id, Cause::kSignalled);
   return {};
 }
 
