@@ -146,6 +146,13 @@ TEST_CASE("the commands that take grants back and end notices have the bytes of 
   CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
 }
 
+TEST_CASE("pieces, messages and requests to cancel have the bytes of version 8") {
+  const v1::LedgerEntry wire = entry_in_words("ledger_entry_v8_workflows");
+  check_reads_as(golden("ledger_entry_v8_workflows", encode_entry(wire, Rules::k8)), wire,
+                 Rules::k8);
+  CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k7)).ok());
+}
+
 TEST_CASE("the steps of polls have the bytes of version 8") {
   v1::LedgerEntry wire;
   encode_poll_steps({{300, false}, {7, true}, {300, true}, {301, false}}, wire);

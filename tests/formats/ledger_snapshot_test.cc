@@ -228,6 +228,35 @@ TEST_CASE("finished_max, the reach of results and spared tasks have the bytes of
   CHECK(effects.transitions.at(0).first == holder);
 }
 
+TEST_CASE("pieces, inboxes and waits for news have the bytes of version 9") {
+  test::FlowWorld world;
+  const Grant first = world.run();
+  const TaskId task = first.task;
+  world.save(first, {.workflow = WorkflowOptions{.keep = 0}}, 10);
+  world.save(first, {.workflow = WorkflowOptions{.keep = 1}}, 20);
+  world.wait_for_news(first, 0, {.delay = Millis(9000)});
+  world.act(TaskAction::kRunNow, task);
+  world.signal(task, "paid");
+  world.message(task, {"item", "7", "a", true});
+  world.act(TaskAction::kRequestCancel, task);
+  const Grant second = world.claim(task);
+  world.await_child(second, {}, "children");
+  world.wait_for_news(second, 3, {.children = true, .signal = "refund"});
+  world.act(TaskAction::kKill, task);
+  world.act(TaskAction::kForceRedrive, task);
+
+  world.ledger() = golden_ledger("ledger_snapshot_v9_workflows.hex", world.ledger());
+  const WorkflowInfo info = world.workflow(task);
+  CHECK(info.piece_bytes == std::vector<std::uint32_t>{10, 20});
+  CHECK(info.signals.at(0).clock_ms == 19'000);
+  CHECK(info.messages.at(0).starts);
+  CHECK((info.cancel_requested && info.forced && info.redrives == 1));
+  CHECK(world.view(task).waits_at == "refund");
+  CHECK(world.view(task).waits_for_children);
+  CHECK(world.message(task, {"item", "7", "a", true}) == ErrorCode::kOk);
+  CHECK(world.state(task) == TaskState::kBlocked);
+}
+
 TEST_CASE("agents, migrations and logs have the bytes of version 6") {
   test::AgentWorld world(Rules::k5);
   world.join(1);

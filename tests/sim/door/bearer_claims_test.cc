@@ -133,6 +133,27 @@ TEST_CASE_METHOD(BearerWorld, "another manager ends a bearer claim whose own is 
   CHECK(result.value().result == "the result");
 }
 
+TEST_CASE_METHOD(BearerWorld, "a task with pieces waits for a caller that can read them") {
+  const TaskId task = produce();
+  client::ShownClaim claim = take_one();
+  claim.workflow = WorkflowOptions{.keep = 0};
+  REQUIRE(code_of([&](auto done) {
+            here->suspend(claim, {.delay = 0s, .saved = {.checkpoint = "piece"}}, done);
+          }) == ErrorCode::kOk);
+  const TaskId plain = produce();
+
+  CHECK(tasks_of(wish(1, 2s)).at(0).task == plain);
+  CHECK(ack({plain, show(plain).token}) == ErrorCode::kOk);
+  CHECK(tasks_of(wish(1, 12s)).empty());
+  const auto taken = answer_of<Result<std::vector<Delivery>>>([&](auto done) {
+    here->take({.consumer = "ada", .queues = {"jobs"}, .wait = 6s, .reads_pieces = true}, done);
+  });
+  const Delivery& delivery = taken.value().at(0);
+  CHECK(delivery.task == task);
+  CHECK(delivery.checkpoint_pieces == 1);
+  CHECK(delivery.attempt == 1);
+}
+
 TEST_CASE_METHOD(BearerWorld, "no other worker gets a task during the grace after its time limit") {
   run_for(15s);  // beyond the grace of a new center
   produce("work", {.attempt_timeout = 1s});

@@ -10,6 +10,7 @@ baton_add_test(NAME ledger_test KIND unit
     death_notices_test.cc
     family_test.cc
     grants_test.cc
+    inbox_test.cc
     keys_test.cc
     large_jobs_test.cc
     explain_test.cc
@@ -22,6 +23,7 @@ baton_add_test(NAME ledger_test KIND unit
     moves_test.cc
     newest_test.cc
     order_test.cc
+    pieces_test.cc
     produce_test.cc
     key_table_test.cc
     queue_removal_test.cc

@@ -101,6 +101,26 @@ TEST_CASE_METHOD(AuditedTasks,
   }
 }
 
+TEST_CASE_METHOD(AuditedTasks, "a task cleans up only after a request to cancel") {
+  const auto requested = [](std::uint64_t offset, std::uint32_t count) {
+    return step(offset, kNone, kNone, Cause::kCancelRequested, 0, count);
+  };
+  const Transition cleaned_up = step(2, kClaimed, kCancelled, Cause::kCleanedUp, 2);
+  SECTION("as it should be") { CHECK(add({requested(2, 2), cleaned_up}) == 0); }
+  SECTION("as the second of a run") {
+    CHECK(add({requested(5, 2), granted(6, 4),
+               step(6, kClaimed, kCancelled, Cause::kCleanedUp, 4)}) == 0);
+  }
+  SECTION("after another task's request") {
+    REQUIRE(add({requested(3, 1)}) == 0);
+    CHECK(finds(cleaned_up, "nobody has requested"));
+  }
+  SECTION("after a request that the audit has not seen") {
+    auditor.begin_anywhere();
+    CHECK(add({cleaned_up}) == 0);
+  }
+}
+
 TEST_CASE_METHOD(AuditedTasks,
                  "a task is replaced only by a new one, and only if it was never claimed") {
   const auto replaced = [](std::uint64_t offset) {

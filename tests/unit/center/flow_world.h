@@ -59,7 +59,19 @@ struct FlowWorld : LedgerDriver {
     command.signal = {name, value};
     return ask<ActOutcome>({}, command).items.at(0).status.code();
   }
+  ErrorCode message(TaskId task, const TaskMessage& sent) {
+    ActOn command{TaskAction::kMessage, {task}, ""};
+    command.message = sent;
+    return ask<ActOutcome>({}, command).items.at(0).status.code();
+  }
+  // Suspends without a save, having read so many news. Returns the task's new state.
+  TaskState wait_for_news(const Grant& grant, std::uint64_t news, Operation op = {}) {
+    op.workflow = WorkflowOptions{.news = news};
+    REQUIRE(try_to(OperationKind::kSuspend, grant, std::move(op), 0) == ErrorCode::kOk);
+    return state(grant.task);
+  }
 
+  WorkflowInfo workflow(TaskId task) { return ledger().workflow(task, Millis(0)); }
   [[nodiscard]] Cause last_cause() const { return effects().transitions.back().cause; }
   [[nodiscard]] bool is_kept(TaskId task) const { return !view(task).queue.empty(); }
   std::string why(TaskId task) { return ledger().explain(task).value().sentence; }

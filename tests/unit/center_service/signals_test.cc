@@ -65,6 +65,34 @@ TEST_CASE("the history names each new signal and its sender, and what a suspend 
                                          "signal:other", "signal:go", "signalled:go", "granted:"});
 }
 
+TEST_CASE("the history names a workflow's wait and the message that ends it") {
+  CenterWorld world;
+  REQUIRE(world.start_center().ok());
+  TestManager& manager = world.join_manager("m1");
+  manager.send(
+      {created(manager, Offset(1), 1, "q"), attach(kSession, 1), demand(kSession, 1, 1, "q", 1)});
+  world.run(10ms);
+  const TaskId task(manager.grants.at(0).task());
+  Operation suspend{OpSeq(1), OperationKind::kSuspend, task, Token(manager.grants.at(0).token())};
+  suspend.signal = "payment";
+  suspend.workflow = WorkflowOptions{.news = 0};
+  ActOn message{TaskAction::kMessage, {task}, ""};
+  message.message = {"card", "1", "a"};
+  manager.send({on_wire(SessionOperations{kSession, {}, {suspend}}), on_wire(message)});
+  world.run(10ms);
+  manager.send({on_wire(ActOn{TaskAction::kRequestCancel, {task}, "too late"})});
+
+  v1::Query query;
+  query.mutable_task_history()->set_task(task.value());
+  const v1::HistoryPage history = manager.ask_client(query).answer().history();
+  std::vector<std::string> told;
+  for (const v1::HistoryEvent& event : history.event())
+    told.push_back(event.cause() + ":" + event.reason());
+  CHECK(told == std::vector<std::string>{
+                    "created:", "granted:", "suspended:the workflow waits at 'payment'",
+                    "message:card", "signalled:card", "cancel_requested:too late"});
+}
+
 TEST_CASE("grants whose signals outgrow a frame are pushed and resynced in parts") {
   constexpr std::uint32_t kTasks = 120;
   CenterWorld world;

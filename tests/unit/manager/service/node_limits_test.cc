@@ -70,6 +70,22 @@ TEST_CASE_METHOD(LimitsWorld,
   CHECK(second.run(1).code() == v1::RETRY_LATER);
 }
 
+TEST_CASE_METHOD(LimitsWorld, "a full queue takes a child with over_limit, and nothing else") {
+  limit_tasks(0);
+  begin();
+  const auto code_of = [this](std::uint64_t seq, bool is_child, bool over_limit) {
+    v1::Produce request = produce_request(seq, {"a"});
+    v1::TaskOptions& options = *request.add_options();
+    options.set_over_limit(over_limit);
+    if (is_child) options.set_parent(task(9).value());
+    if (is_child) options.set_parent_token(7);
+    return produce(*producer, request, {"a"}).run(0).code();
+  };
+  CHECK(code_of(1, true, true) == v1::OK);
+  CHECK(code_of(2, false, true) == v1::INVALID_ARGUMENT);
+  CHECK(code_of(3, true, false) == v1::RETRY_LATER);
+}
+
 TEST_CASE_METHOD(LimitsWorld, "a queue without a rule is not asked about") {
   limit_tasks(3);
   center.rules[0].set_queue("other");
