@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/sim/workflows/inbox_checkers.h"
 #include "tests/support/sim_payload.h"
 
 namespace baton::sim {
@@ -44,6 +45,12 @@ void RestoreCheck::on_start() {
   for (const auto& entry : tasks_) {
     open_.insert("task " + to_string(entry.first));
     loop().call_after(delay += 2ms, [this, task = entry.first] { look_at(task); });
+  }
+  if (old_.inboxes != nullptr) {
+    for (const auto& entry : old_.inboxes->tasks) {
+      open_.insert("workflow " + to_string(entry.first));
+      loop().call_after(delay += 2ms, [this, task = entry.first] { read_inbox(task); });
+    }
   }
   if (book_ == nullptr) return;
   topics_ = client().open_topics({}).value();
@@ -119,6 +126,22 @@ void RestoreCheck::read_result(TaskId task) {
         if (!got.ok()) return fail(task, "has lost its result: " + got.status().to_string());
         if (got.value().result != old_.results.at(task)) fail(task, "has another result");
         old_.sometimes.happened("restored result compared");
+      });
+}
+
+void RestoreCheck::read_inbox(TaskId task) {
+  read_workflow(
+      client().admin(), task, {}, backup_.began, [this, task](const Result<InboxReading>& read) {
+        const ErrorCode code = read.status().code();
+        if (code == ErrorCode::kUnavailable)
+          return void(loop().call_after(1s, [this, task] { read_inbox(task); }));
+        open_.erase("workflow " + to_string(task));
+        if (!read.ok() && code != ErrorCode::kNotFound)
+          return fail(task, "has lost a piece: " + read.status().to_string());
+        const InboxReading reading = read.ok() ? read.value() : InboxReading{backup_.began};
+        const std::string fault = fault_of(reading, old_.inboxes->tasks.at(task));
+        if (!fault.empty()) fail(task, fault);
+        if (reading.pieces.size() > 1) old_.sometimes.happened("restored pieces compared");
       });
 }
 

@@ -1,6 +1,6 @@
 // RestoreCheck: a client of a restored cluster, which compares it with the history of the old one.
 //
-// It finishes every task, and reads every result and topic. All that was confirmed before the backup
+// It finishes every task, and reads every result, topic and inbox. All that was confirmed before the backup
 // began must be there. No task may be quarantined, and no token or id of the old cluster may come again.
 #pragma once
 
@@ -47,6 +47,7 @@ class RestoreCheck final : public SimClient {
   void produce_new();
   void look_at(TaskId task);
   void read_result(TaskId task);
+  void read_inbox(TaskId task);
   void read_topic(const BookedTopic& topic);
   void on_events(const BookedTopic& topic, const client::TopicBatch& batch);
   void judge_topic(const BookedTopic& topic, const client::TopicInfo& info);

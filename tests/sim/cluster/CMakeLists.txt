@@ -23,6 +23,10 @@ add_library(baton_sim_cluster STATIC
   ../topics/sim_topics.cc
   ../topics/topic_book.cc
   ../topics/topic_checkers.cc
+  ../workflows/inbox_book.cc
+  ../workflows/inbox_checkers.cc
+  ../workflows/sim_inbox_user.cc
+  ../workflows/sim_inbox_worker.cc
   ../workflows/sim_workflow_user.cc
   ../workflows/sim_workflow_worker.cc
   ../workflows/sim_workflows.cc

@@ -7,7 +7,7 @@
 //   baton_sim --seconds S          from --seed on (default: from the clock) until the time is over
 //   baton_sim --centers 3 ...      any of these with 3 or 5 centers instead of one
 //   baton_sim --topics ...         any of these with topics
-//   baton_sim --workflows ...      any of these with workflows, signals, `latest` and rates
+//   baton_sim --workflows ...      any of these with workflows, signals, messages, `latest` and rates
 //   baton_sim --schedules ...      any of these with schedules
 //   baton_sim --sick KIND ...      any of these with three machines, of which one is sick
 //   baton_sim --moves ...          any of these with drains, repairs and growth
@@ -241,7 +241,7 @@ void declare_moves_and_backups(CLI::App& app, Flags& flags) {
   app.add_flag("--moves", flags.shape.moves, "drain, remove, repair and add managers")
       ->excludes("--sick");
   app.add_flag("--backups", flags.shape.backups, "take backups, and restore them")
-      ->excludes("--sick", "--workflows", "--schedules");
+      ->excludes("--sick", "--schedules");
   const std::map<std::string, Swept> operations{{"drain", Swept::kDrain},
                                                 {"repair", Swept::kRepair},
                                                 {"balance", Swept::kBalance},

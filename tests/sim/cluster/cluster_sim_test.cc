@@ -224,7 +224,8 @@ TEST_CASE("topics keep one order, feed each event once and judge conditions righ
   CHECK(missing_topic_events(sometimes, kTopicRunsForOften) == std::vector<std::string>{});
 }
 
-TEST_CASE("steps, signals, the option latest and rates keep their promises under faults") {
+TEST_CASE(
+    "steps, signals, messages, the option latest and rates keep their promises under faults") {
   Sometimes sometimes;
   SimRunOptions options;
   options.adjust = [](SimPlan& plan) { plan.fault_phase = 12s; };

@@ -48,6 +48,8 @@ const char* name_of(TaskAction action) {
     case TaskAction::kMigrate:
     case TaskAction::kMigrateNow:
     case TaskAction::kSignal:
+    case TaskAction::kMessage:
+    case TaskAction::kRequestCancel:
       break;
   }
   return "task acted on";

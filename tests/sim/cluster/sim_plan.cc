@@ -187,6 +187,7 @@ void draw_workflows(std::uint64_t seed, SimPlan& plan) {
                     .key_rate = one_of<Rate>(random, {{20, 1s}, {2, 1s}, {3, 2s}, {100, 1min}})};
   keep_few_tasks(random, plan);
   plan.finalize_after = below(random, plan.fault_phase / 3);  // Nothing can begin before it.
+  plan.workflows.inboxes = one_of<std::uint64_t>(random, {20, 60});
   // These may cost a confirmed step.
   plan.weights.put_back = plan.weights.copy = plan.weights.damage = 0;
 }

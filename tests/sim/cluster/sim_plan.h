@@ -228,6 +228,7 @@ struct WorkflowsPlan {
   std::uint64_t acts = 0;  // It kills or cancels a task.
   Rate queue_rate;
   Rate key_rate;
+  std::uint64_t inboxes = 0;  // Likewise, for the users of workflows with pieces and an inbox.
 };
 
 // The schedules of a run, if it is `on`.

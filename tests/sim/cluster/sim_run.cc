@@ -196,8 +196,14 @@ constexpr std::string_view kWithCopiesOfTopics[] = {
     "two managers believed to lead a topic",
 };
 constexpr std::string_view kOftenWithWorkflows[] = {
+    "key freed for a new workflow",
     "latest came after one that had begun",
+    "message repeated",
+    "news came before their wait",
+    "news ended a wait",
+    "older piece came late",
     "older save came late",
+    "pieces merged",
     "rate of a key reached",
     "rate of a queue reached",
     "result of a child read",
@@ -205,13 +211,17 @@ constexpr std::string_view kOftenWithWorkflows[] = {
     "signal came before its wait",
     "sleep ended",
     "task replaced",
+    "unread message listed",
     "wait ended by its signal",
     "wait timed out",
+    "workflow cleaned up",
 };
 constexpr std::string_view kSeldomWithWorkflows[] = {
+    "ack turned down for a message",
     "awaited child failed",
     "child of a failed gather dropped",
     "claim expired between steps",
+    "pieces read after an unconfirmed save",
     "signal to a claimed task",
     "signal to a dead task",
     "sleeper redriven",

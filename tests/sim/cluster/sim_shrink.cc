@@ -70,6 +70,7 @@ constexpr struct {
     {"two-topics", [](SimPlan& plan) { plan.topics.count_max = 2; }},
     {"one-user", [](SimPlan& plan) { plan.topics.users = 1; }},
     {"no-steps", [](SimPlan& plan) { plan.workflows.starts = 0; }},
+    {"no-inboxes", [](SimPlan& plan) { plan.workflows.inboxes = 0; }},
     {"no-latest", [](SimPlan& plan) { plan.workflows.latest = 0; }},
     {"no-rated-tasks", [](SimPlan& plan) { plan.workflows.rated = 0; }},
     {"no-workflow-acts", [](SimPlan& plan) { plan.workflows.acts = 0; }},

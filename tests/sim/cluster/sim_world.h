@@ -24,6 +24,8 @@
 
 namespace baton::sim {
 
+struct InboxBook;
+
 struct SimFailure {
   std::string what;  // one line
   TaskId task;       // Unset if no task is involved.
@@ -82,6 +84,7 @@ struct SimWorld {
   SimHolds holds;
   check::AgentBook agents;
   std::map<TaskId, std::string> results;  // of accepted acks
+  const InboxBook* inboxes = nullptr;     // Null without such workflows.
   PhraseCounts phrases;
   Sometimes sometimes;
   std::vector<SimFailure> failures;

@@ -39,6 +39,13 @@ TEST_CASE("a backup under faults fails, or restores to all that was confirmed", 
   CHECK(sometimes.count("restored event compared") > 0);
 }
 
+TEST_CASE("the pieces and messages of workflows outlive moves and a restore", "[moves][backups]") {
+  const Sometimes sometimes =
+      run_checked(1, {.workflows = true, .moves = true, .backups = true}).sometimes;
+
+  CHECK(sometimes.count("restored pieces compared") > 0);
+}
+
 TEST_CASE("a drain, a repair, a balance, a backup and a restore outlive a crash",
           "[moves][backups]") {
   using enum Swept;

@@ -5,6 +5,9 @@
 
 #include "center/core/ledger.h"
 #include "center/service/center_node.h"
+#include "tests/sim/workflows/inbox_checkers.h"
+#include "tests/sim/workflows/sim_inbox_user.h"
+#include "tests/sim/workflows/sim_inbox_worker.h"
 #include "tests/sim/workflows/sim_workflow_user.h"
 #include "tests/sim/workflows/sim_workflow_worker.h"
 #include "tests/sim/workflows/workflow_checkers.h"
@@ -18,6 +21,12 @@ SimWorkflows::SimWorkflows(SimWorld& world, const SimCenters& centers,
     programs_.push_back(std::make_unique<SimWorkflowUser>(world, book_, name, managers));
   for (const char* name : {"worker1", "worker2", "worker3"})
     programs_.push_back(std::make_unique<SimWorkflowWorker>(world, book_, name, managers));
+  if (world.plan.workflows.inboxes == 0) return;
+  world.inboxes = &book_.inboxes;
+  for (const char* name : {"sender1", "sender2"})
+    programs_.push_back(std::make_unique<SimInboxUser>(world, book_, name, managers));
+  for (const char* name : {"receiver1", "receiver2", "receiver3"})
+    programs_.push_back(std::make_unique<SimInboxWorker>(world, book_, name, managers));
 }
 
 std::vector<SimClient*> SimWorkflows::programs() const {
@@ -31,6 +40,7 @@ void SimWorkflows::on_start() {
   const WorkflowsPlan& plan = world_.plan.workflows;
   set_up(kWorkflowQueue, {.keep = KeepFinished::kAll, .keep_count = 2});
   set_up(kChildQueue, {.keep = KeepFinished::kNone});
+  set_up(kInboxQueue, {.keep = KeepFinished::kAll});
   set_up(kRatedQueue, {.max_rate_count = plan.queue_rate.count,
                        .max_rate_period = plan.queue_rate.period,
                        .max_rate_per_fair_key = plan.key_rate.count,
@@ -95,6 +105,19 @@ TaskId SimWorkflows::open_task() const {
   return {};
 }
 
+void SimWorkflows::read_end(TaskId task) {
+  ends_open_++;
+  read_workflow(
+      client().admin(), task, {}, world_.scheduler.now(), [=, this](Result<InboxReading> read) {
+        ends_open_--;
+        if (read.status().code() == ErrorCode::kUnavailable) return read_end(task);
+        if (!read.ok())
+          return world_.fail("W7 task " + to_string(task) +
+                             " cannot be read after its end: " + read.status().to_string());
+        book_.inboxes.tasks[task].at_end = std::move(read).value();
+      });
+}
+
 void SimWorkflows::finish(const std::function<bool(const std::function<bool()>&)>& await) {
   // Faults outlast the healing, and so may requests that their senders have given up.
   SimTime look_at = world_.scheduler.now() + 10s;
@@ -105,6 +128,12 @@ void SimWorkflows::finish(const std::function<bool(const std::function<bool()>&)
            (!book_.has_whole_feed || !open_task());
   });
   if (book_.has_whole_feed) check_workflows(book_, world_);
+  for (const auto& [task, known] : book_.tasks) {
+    if (known.produce->queue == kInboxQueue && book_.has_ended(task)) read_end(task);
+  }
+  if (!await([this] { return ends_open_ == 0; }) && world_.failures.empty())
+    world_.fail("W7 the pieces of finished workflows cannot be read long after healing");
+  check_inboxes(book_, world_);
   if (!book_.has_whole_feed) world_.sometimes.happened("run without a whole feed");
   if (const TaskId task = open_task(); !ended && task) {
     std::string why;

@@ -34,12 +34,15 @@ class SimWorkflows final : public SimClient {
   void on_event(const client::Event& event);
   // Returns a task that is confirmed or in the feed and has not ended, or no task.
   [[nodiscard]] TaskId open_task() const;
+  // Books the pieces and the unread messages of a workflow that has ended.
+  void read_end(TaskId task);
 
   const SimCenters& centers_;
   WorkflowBook book_;
   std::vector<std::unique_ptr<SimWorkflowClient>> programs_;
   std::unique_ptr<client::EventReader> reader_;
   std::size_t settings_open_ = 0;
+  std::size_t ends_open_ = 0;
 };
 
 }  // namespace baton::sim

@@ -13,6 +13,7 @@
 #include "client/events.h"
 #include "client/producer.h"
 #include "common/base/task_signal.h"
+#include "tests/sim/workflows/inbox_book.h"
 #include "tests/support/sim_scheduler.h"
 
 namespace baton::sim {
@@ -82,6 +83,7 @@ struct WorkflowBook {
   std::map<std::string, BookedProduce> produces;  // by the task's name
   std::map<Token, BookedClaim> claims;
   std::map<TaskId, std::deque<BookedSignal>> signals;
+  InboxBook inboxes;
   std::vector<client::Event> feed;  // the changes of `tasks`
   std::map<TaskId, Task> tasks;     // as far as the feed has come
   bool has_whole_feed = true;       // A center with a full disk may shorten its archive.

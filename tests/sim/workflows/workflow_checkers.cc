@@ -56,8 +56,9 @@ class WorkflowJudge {
   }
 
   void read(const client::Event& event) {
-    Task& task = tasks_[event.task];
     const BookedProduce& produce = *book_.tasks.at(event.task).produce;
+    if (produce.queue == kInboxQueue) return;
+    Task& task = tasks_[event.task];
     if (event.cause == "signal") {
       task.signal_count++;
       count("signal to a " + std::string(to_string(task.state)) + " task");
