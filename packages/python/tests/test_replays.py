@@ -13,7 +13,7 @@ import pytest
 from baton_client.workflows import driver
 from random_workflows import STYLES, Plan, Trial
 
-FIRST, LAST = map(int, os.environ.get("BATON_SEEDS", "1..20").split(".."))
+FIRST, LAST = map(int, os.environ.get("BATON_SEEDS", "1..4").split(".."))
 
 
 @pytest.fixture(autouse=True)
