@@ -419,7 +419,7 @@ def test_without_task_logs_the_cluster_stores_only_the_reason(program, output):
     program.write("task(name='chat')(lambda: (print('printed'), logging.warning('logged'), 1 / 0))")
     program.work()
     assert fails(program.send("chat"), "Zero")["logs"] == ["ZeroDivisionError: division by zero"]  # The cluster shows the reason there.
-    assert all(word in output() for word in ("printed", "logged", "Traceback"))
+    wait_for(lambda: all(word in output() for word in ("printed", "logged", "Traceback")))
 
 
 @slow
