@@ -284,6 +284,7 @@ HistoryPage read_history_page(const v1::Answer& answer) {
 std::vector<ActOutcome> read_act_outcomes(const std::vector<TaskId>& tasks,
                                           const std::vector<v1::ActedRun>& runs) {
   std::vector<ActOutcome> outcomes;
+  outcomes.reserve(runs.size());
   for (std::size_t i = 0; i < runs.size(); ++i) {
     outcomes.push_back({tasks[i], status_from_wire(runs[i]), task_state_from_wire(runs[i].state()),
                         runs[i].ignored()});

@@ -54,7 +54,8 @@ bool save_fits(const Tables& tables, const Operation& save) {
   const std::uint64_t* highest = tables.save_numbers.find(save.task);
   // A late repetition is ignored, whatever has become of the pieces since.
   if (highest != nullptr && save.save_number != 0 && save.save_number <= *highest) return true;
-  if (!save.saves_piece()) return !save.checkpoint || tables.workflows[save.task].pieces.empty();
+  if (!save.workflow || !save.workflow->keep)
+    return !save.checkpoint || tables.workflows[save.task].pieces.empty();
   return save.checkpoint && save.result && tables.checkpoints.find(save.task) == nullptr &&
          save.workflow->keep <= tables.workflows[save.task].pieces.size();
 }

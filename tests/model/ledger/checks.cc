@@ -346,6 +346,7 @@ Complaint same_inbox(const WorkflowInfo& info, const OracleTask& task, const Ora
   }
   BATON_SAME("arrivals of signals", text(info.signals), text(signals));
   std::vector<std::uint32_t> sizes;
+  sizes.reserve(task.pieces.size());
   for (const Piece& piece : task.pieces) sizes.push_back(piece.place.bytes);
   BATON_SAME("sizes of pieces", info.piece_bytes, sizes);
   BATON_SAME("cancel requested", info.cancel_requested, task.cancel_requested);

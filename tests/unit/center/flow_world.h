@@ -67,7 +67,8 @@ struct FlowWorld : LedgerDriver {
   // Suspends without a save, having read so many news. Returns the task's new state.
   TaskState wait_for_news(const Grant& grant, std::uint64_t news, Operation op = {}) {
     op.workflow = WorkflowOptions{.news = news};
-    REQUIRE(try_to(OperationKind::kSuspend, grant, std::move(op), 0) == ErrorCode::kOk);
+    const ErrorCode code = try_to(OperationKind::kSuspend, grant, std::move(op), 0);
+    REQUIRE(code == ErrorCode::kOk);
     return state(grant.task);
   }
 
