@@ -133,7 +133,8 @@ void pass_cancel_on(Tables& tables, TaskId parent) {
   std::uint32_t left = family == nullptr ? 0 : family->open + family->pending;
   auto at = tables.families.children.lower_bound({parent, TaskId()});
   for (; left > 0 && !at.done() && at->first.first == parent; ++at) {
-    if (!is_unfinished(facts_of(tables, at->first.second).state)) continue;
+    const TaskFacts child = facts_of(tables, at->first.second);
+    if (child.has_ended_for_good() || child.state == TaskState::kDead) continue;
     tables.workflows.to_cancel[at->first.second] = {};
     --left;
   }
