@@ -21,13 +21,15 @@ namespace {
 
 // Returns true if another field of the message rules this one out.
 bool is_ruled_out(const google::protobuf::Message& message, const std::string& field) {
-  if (const auto* act = dynamic_cast<const v1::ActOn*>(&message))
-    return field == "signal" && act->action() != v1::SIGNAL;
+  if (const auto* act = dynamic_cast<const v1::ActOn*>(&message)) {
+    return (field == "signal" && act->action() != v1::SIGNAL) ||
+           (field == "task_message" && act->action() != v1::MESSAGE);
+  }
   const auto* options = dynamic_cast<const v1::TaskOptions*>(&message);
   if (options == nullptr) return false;
   if (!options->latest()) return field == "latest" || field == "max_delay_ms";
   return field.starts_with("parent") || field == "with_completion" || field == "awaited" ||
-         field == "not_before_wall_ms";
+         field == "over_limit" || field == "not_before_wall_ms";
 }
 
 // Collects the names of fields with default values, at any depth. The codec may have missed them.
@@ -226,6 +228,15 @@ TEST_CASE("a command with a value out of its range is refused, and names it") {
       {"a wait for a signal with a long name", 7,
        [](v1::Command& c) {
          c.mutable_operations()->mutable_operation(0)->set_signal(std::string(201, 's'));
+       }},
+      {"a 65th piece", 7,
+       [](v1::Command& c) {
+         c.mutable_operations()->mutable_operation(0)->mutable_workflow()->set_keep(64);
+       }},
+      {"an empty message", 20,
+       [](v1::Command& c) {
+         c.mutable_act_on()->set_action(v1::MESSAGE);
+         c.mutable_act_on()->clear_task_message();
        }},
       {"an empty signal", 20,
        [](v1::Command& c) {

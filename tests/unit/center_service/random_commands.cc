@@ -62,7 +62,7 @@ TaskOptions RandomCommands::options() {
   options.not_before = WallTime{static_cast<std::int64_t>(number(1'790'000'000'000))};
   options.parent = task();
   options.parent_token = token();
-  options.with_completion = options.awaited = true;
+  options.with_completion = options.awaited = options.over_limit = true;
   return options;
 }
 
@@ -130,6 +130,13 @@ Operation RandomCommands::operation() {
   operation.step = operation.children = true;
   operation.save_number = number(UINT64_MAX - 1);
   operation.signal = name();
+  operation.workflow = WorkflowOptions{.keep = static_cast<std::uint32_t>(number(63)),
+                                       .received = {number(1000)},
+                                       .forget_signals = {name()},
+                                       .children_read = true,
+                                       .cancel_children = true,
+                                       .news = number(1000),
+                                       .cancelled = true};
   return operation;
 }
 
@@ -214,13 +221,14 @@ Command RandomCommands::without_user(int kind) {
     case 19:
       return SetQueue{name(), change_to(QueueSettings())};
     case 20:
-      return ActOn{static_cast<TaskAction>(number(10)),
+      return ActOn{static_cast<TaskAction>(number(13)),
                    {task(), task()},
                    name(),
                    name(),
                    token(),
                    "",
-                   {name(), "true"}};
+                   {name(), "true"},
+                   {name(), "null", name(), true}};
     case 21:
       return Purge{name()};
     case 22:
