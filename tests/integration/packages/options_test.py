@@ -14,7 +14,7 @@ from tests.integration.packages.shops import Driver, raises
 RENAMED = {"max_attempts": "attempts", "attempt_timeout": "timeout", "name": "title", "not_before": "at", "time_to_live": "ttl",
            "backoff_min": "backoff", "backoff_max": "backoff"}
 # The packages set these themselves: the type is the task's name, and job.spawn() and job.gather() give the others.
-IMPLIED = {"type", "parent", "parent_token", "awaited", "uid"}
+IMPLIED = {"type", "parent", "parent_token", "awaited", "uid", "over_limit"}
 # By a word in the row's type, or by its name.
 SAMPLES = {"latest": "key", "headers": {"tenant": "a"}, "kBoolean": True, "count": 3, "kAttempts": 3, "duration": 90,
            "kTime": "2030-01-01T00:00:00Z", "kText": "text", "kKey": "key", "kBytes": "key", "kLabels": ["gpu"],
