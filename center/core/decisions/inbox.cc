@@ -125,7 +125,8 @@ void take_from_inbox(Tables& tables, TaskId task, const WorkflowOptions& save) {
 }
 
 bool must_run_again(const Tables& tables, const Operation& ack) {
-  return ack.waits_for_news() && tables.workflows[ack.task].last_start > ack.workflow->news;
+  return ack.workflow && ack.workflow->news &&
+         tables.workflows[ack.task].last_start > *ack.workflow->news;
 }
 
 void pass_cancel_on(Tables& tables, TaskId parent) {
