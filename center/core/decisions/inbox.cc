@@ -85,7 +85,7 @@ Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskM
   Hash64 hash;
   hash.add(message.id);
   const WorkflowTable::MessageId id{task, hash.value()};
-  tables.workflows.forget_ids(work.real_ms());
+  tables.workflows.forget_ids(tables.counters.led_ms());
   if (tables.workflows.knows(id)) return {};
   Status open = check_may_run(tables, facts, "message");
   if (open.ok() && message.starts && tables.workflows[task].cancel_requested)
@@ -100,7 +100,7 @@ Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskM
   arrival.starts = message.starts;
   if (message.starts) tables.workflows.rows[task].last_start = arrival.number;
   tables.workflows.add_message(task, std::move(arrival));
-  tables.workflows.remember(id, work.real_ms() + kMessageIdsKept.count());
+  tables.workflows.remember(id, tables.counters.led_ms() + kMessageIdsKept.count());
   announce_news(work, task, facts, Cause::kMessage, message.name);
   return {};
 }

@@ -84,7 +84,7 @@ class WorkflowTable {
 
   PagedMap<MessageKey, Arrival> messages_;
   PagedSet<MessageId> ids_;
-  IdEnds id_ends_;  // real time
+  IdEnds id_ends_;  // in Counters::led_ms(), so that a sender can outwait an outage
   std::size_t message_bytes_ = 0;
 };
 

@@ -44,6 +44,15 @@ TEST_CASE_METHOD(InboxWorld, "a message's id is known for 15 minutes, also after
   CHECK(message(grant.task, {"item", "1", "a"}) == ErrorCode::kConflict);
 }
 
+TEST_CASE_METHOD(InboxWorld, "an outage of the center does not count towards those 15 minutes") {
+  lead(1, 1s, wall());
+  const TaskId task = add(m);
+  message(task, {"item", "1", "a"});
+  lead(1, 1h, wall());
+  CHECK(message(task, {"item", "1", "a"}) == ErrorCode::kOk);
+  CHECK(unread(task) == "item=1 ");
+}
+
 TEST_CASE_METHOD(InboxWorld, "an inbox holds 256 messages and 256 KiB") {
   const auto [room, bytes] = GENERATE(table<int, std::size_t>({{256, 1}, {64, 4095}}));
   const Grant grant = run();
