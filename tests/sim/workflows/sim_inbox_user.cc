@@ -23,7 +23,12 @@ void SimInboxUser::take_turn() {
   if (open.empty()) return;
   const TaskId task = open[random_.below(open.size())];
   if (random_.one_in(6)) return request_cancel(task);
-  if (!random_.one_in(6)) return send(task);
+  // A signal counts as news only from feature level 8, which a confirmed message proves.
+  const auto is_confirmed = [](const BookedMessage& sent) {
+    return sent.confirmed_at != SimTime::max();
+  };
+  if (!random_.one_in(6) || std::ranges::none_of(book_.inboxes.tasks[task].messages, is_confirmed))
+    return send(task);
   client().admin().signal(task, {one_of(random_, kSignalNames), "true"}, kRequestLimit,
                           [](const auto&) {});
 }
