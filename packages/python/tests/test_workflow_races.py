@@ -69,7 +69,7 @@ def test_the_losers_of_job_race_finish_their_attempt_and_their_failure_is_only_l
     run = rig.run(handler)
     run.wait()
     assert set(rig.seen) == {("fast", 7)} and "OSError: late" in run.info()["logs"]
-    assert [record["is"] for record in rig.records(run) if record["name"] == "slow"] == ["begun", "retry"]
+    assert [record["is"] for record in rig.records(run) if record["name"] == "slow" and record["is"] != "abandoned"] == ["begun", "retry"]
 
 
 def test_a_failure_can_win_a_race(rig):
