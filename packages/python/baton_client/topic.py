@@ -11,6 +11,7 @@ from urllib.parse import quote
 from .internals import Internals
 from .running.claim import Claim
 from .running.handler import Handler, subscription_name
+from .sending.handler_sends import check_may_send
 from .transport.waiting import ASYNC, BLOCKING, Waiter, block
 from .values import Duration, Object, encode, seconds, timestamp
 from .workflows.job import current_job
@@ -92,4 +93,5 @@ class Topic:
 
     async def _publish(self, waiter: Waiter, payload: object, subject: str | None, entity: str | None) -> int:
         event = {"payload": encode(payload, "the event").decode(), "subject": subject, "entity": entity}
+        check_may_send()
         return await self._app.sender.backend.publish(waiter, self.name, event)

@@ -275,3 +275,22 @@ def test_a_task_keeps_running_its_steps_on_a_stopping_worker(rig):
     run = rig.app.task(handler).send()
     rig.recorder.drain()
     assert (run.result(), rig.seen) == (1, ["began"])
+
+
+def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig):
+    @rig.app.task
+    def remind():
+        rig.seen.append("reminded")
+
+    async def branch(job):
+        limit = asyncio.create_task(job.sleep_async("limit", "2h"))
+        done, _ = await asyncio.wait([limit, asyncio.create_task(job.sleep_async("nap", "1h"))], return_when=asyncio.FIRST_COMPLETED)
+        if limit in done:
+            await remind.send_async()
+        limit.cancel()
+
+    async def handler(job):
+        await asyncio.gather(branch(job))
+
+    rig.run(handler).wait()
+    assert rig.seen == []

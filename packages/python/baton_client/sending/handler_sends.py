@@ -5,6 +5,7 @@ another attempt, and if that would not repeat a task that this attempt has sent.
 """
 
 import threading
+from collections.abc import Callable
 from contextvars import ContextVar
 
 from ..errors import is_memory_full
@@ -19,6 +20,7 @@ class HandlerSends:
         self._may_repeat, self._unowned_before = may_repeat, _unowned_sends
         self._by_step: dict[str, int] = {}
         self._lock = threading.Lock()
+        self.check: Callable[[], None] = lambda: None  # A workflow sets it.
 
     def count(self, change: int) -> None:
         with self._lock:
@@ -36,6 +38,12 @@ class HandlerSends:
 
 handler_sends: ContextVar[HandlerSends | None] = ContextVar("baton_handler_sends", default=None)
 running_step: ContextVar[str] = ContextVar("baton_step_name", default="")
+
+
+def check_may_send() -> None:
+    """Raises Suspended in the code of a workflow that is being left. asyncio.wait() may have told that code that a wait is over."""
+    if (sends := handler_sends.get()) and not running_step.get():
+        sends.check()
 
 
 def count_sends(change: int) -> None:

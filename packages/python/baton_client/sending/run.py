@@ -14,6 +14,7 @@ from ..values import Duration, Object, check_name, encode, seconds
 from ..values.typed import Reader
 from .backend import ENDED, Backend
 from .call import R
+from .handler_sends import check_may_send
 from .message import Message
 from .state import read_state
 
@@ -170,6 +171,7 @@ class Run(Generic[R]):
 
     async def _tell(self, waiter: Waiter, request: Callable[[str], Awaitable[T]]) -> T:
         """Makes a request of the task, or of the task that has replaced it."""
+        check_may_send()
         task_id = await self._find(waiter)
         while True:
             try:
@@ -179,6 +181,7 @@ class Run(Generic[R]):
                     raise
 
     async def _cancel(self, waiter: Waiter, cancel: Callable[[Waiter, str], Awaitable[None]]) -> None:
+        check_may_send()
         task_id: str | None = await self._find(waiter)
         while task_id:
             await cancel(waiter, task_id)

@@ -8,6 +8,7 @@ from ..errors import BatonError
 from ..transport.waiting import Waiter
 from .backend import Backend
 from .call import Call, R
+from .handler_sends import check_may_send
 from .hooks import Hooks
 from .outbox import for_outbox, transaction_of
 from .run import Run, SendManyError
@@ -34,6 +35,7 @@ class Sender:
     async def send(self, waiter: Waiter, calls: list[Call[R]], many: bool = False) -> list[Run[R]]:
         if not calls:
             return []
+        check_may_send()
         with self.hooks.around(tuple(calls)):
             if (tx := transaction_of(calls)) is not None:
                 await self.backend.enqueue(waiter, tx, rows := [for_outbox(call) for call in calls])

@@ -13,6 +13,7 @@ from ..running.claim import Operation
 from ..running.context import Context
 from ..running.masking import masked
 from ..sending.call import Call, Parent
+from ..sending.handler_sends import handler_sends
 from ..transport.waiting import BLOCKING, Waiter
 from ..values import MIB, Duration, Object, check_name, digest_of, encode, seconds_left
 from .agenda import Agenda
@@ -78,6 +79,12 @@ class Workflow(Flow):
         self.has_saved = bool(self._entries)
         self._raised: dict[str, BaseException] = {}  # The failures that the handler has seen.
         self._seen = [0, 0]  # At the last set_state(): the position of the last outcome, and the number of calls since it.
+        if sends := handler_sends.get():
+            sends.check = self._check_send
+
+    def _check_send(self) -> None:
+        if self.verdict and not self.is_finished:
+            raise Suspended
 
     def step(self, waiter: Waiter, name: str, function: Callable[..., Any], options: Object | None = None) -> Coroutine[Any, Any, Any]:
         return self._ask(waiter, [self._step_call(name, function, options or {})], lambda _, entry: _outcome(entry)["value"])
