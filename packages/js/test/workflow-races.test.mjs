@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { GiveUp } from "baton-client";
-import { fail, inBothWorlds, range, until } from "./worlds.mjs";
+import { fail, inBothWorlds, range, until, withCluster } from "./worlds.mjs";
 
 inBothWorlds("a race in a workflow", (it) => {
   const races = {
@@ -149,5 +149,27 @@ inBothWorlds("a race in a workflow", (it) => {
     ]) {
       await assert.rejects(resultOf(handler), { reason });
     }
+  });
+});
+
+withCluster("the journal of a race", (it) => {
+  it("says that the loser is abandoned, until it is awaited again", async ({ start, waitsAt, request }) => {
+    const run = await start(async (job) => {
+      const limit = job.sleep("limit", "1h");
+      await Promise.race([limit, job.receive("first")]);
+      await job.receive("second");
+      await limit;
+    });
+    const recordsOfLimit = async () => {
+      const saves = (await request("GET", `/tasks/${run.id}/checkpoint`)).trim().split("\n").slice(1);
+      return saves.flatMap((line) => JSON.parse(line)).filter(({ name }) => name === "limit");
+    };
+    await waitsAt(run, "limit");
+    await run.message("first");
+    await waitsAt(run, "second");
+    await run.message("second");
+    await waitsAt(run, "limit");
+    const [begun, abandoned, again, ...rest] = await recordsOfLimit();
+    assert.deepEqual([abandoned.is, again.is, again.due, rest], ["abandoned", "begun", begun.due, []]);
   });
 });

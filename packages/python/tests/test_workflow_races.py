@@ -277,6 +277,14 @@ def test_a_task_keeps_running_its_steps_on_a_stopping_worker(rig):
     assert (run.result(), rig.seen) == (1, ["began"])
 
 
+def test_the_journal_says_that_a_loser_is_abandoned(rig):
+    async def handler(job):
+        await first_of(True, limit=job.sleep_async("limit", "2h"), nap=job.sleep_async("nap", "1h"))
+        await job.receive_async("never")
+
+    assert [record["is"] for record in rig.records(rig.run(handler)) if record["name"] == "limit"] == ["begun", "abandoned"]
+
+
 def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig):
     @rig.app.task
     def remind():

@@ -38,6 +38,10 @@ bool is_shallow(const Record& value, int depth) {
          });
 }
 
+bool is_last_status(std::string_view status) {
+  return status == "done" || status == "failed" || status == "cancelled" || status == "abandoned";
+}
+
 struct JournalStep {
   std::string name;
   std::string kind;
@@ -47,7 +51,7 @@ struct JournalStep {
   std::uint64_t until_ms = 0;  // The end of its wait or backoff.
 
   [[nodiscard]] std::string status_in(client::TaskState state) const {
-    if (status == "done" || status == "failed" || status == "cancelled") return status;
+    if (is_last_status(status)) return status;
     if (has_stopped(state)) return "unfinished";
     return status == "running" && state != client::TaskState::kClaimed ? "interrupted" : status;
   }
@@ -59,7 +63,7 @@ std::string status_after(const Record& record, const std::string& kind) {
   if (is == "begun") return kind == "step" ? "running" : "waiting";
   if (is == "retry") return "retrying";
   if (is == "reset") return "redriven";
-  return is == "done" || is == "failed" || is == "cancelled" ? is : "";
+  return is_last_status(is) ? is : "";
 }
 
 class JournalSummary {

@@ -62,6 +62,11 @@ def test_show_has_the_running_step_and_the_attempts_of_each(cluster):
     assert statuses(cluster, task) == ["done"] + ["unfinished"] * 3
 
 
+def test_a_wait_that_has_lost_a_race_is_not_shown_as_waiting(cluster):
+    lost = line(record("limit", "begun", "sleep", until=UNTIL)) + line({"name": "limit", "is": "abandoned"})
+    assert cluster.task(begin(cluster, "lost", HEADER + lost)["taskId"])["steps"] == [{"name": "limit", "kind": "sleep", "status": "abandoned"}]
+
+
 def test_the_table_of_10000_steps_is_short_and_keeps_those_with_trouble(cluster):
     steps = [line(record(f"row#{n}", "begun", attempt=1), record(f"row#{n}", "done", value=n)) for n in range(10_000)]
     steps[5] = line(record("early", "begun", attempt=3), record("early", "failed", error="no paper"))

@@ -101,9 +101,11 @@ suite("the view of a workflow", () => {
 
     const next = await cluster.claim("inbox");
     await save(next, 1, line(record("address", "cancelled")));
+    await save(next, 2, line(record("limit", "begun", { kind: "sleep" }), record("limit", "abandoned")));
     await cluster.report(next, "fail", { cancelled: true, reason: "it was asked to cancel" });
     await sees(facts(page), "it will never read them");
     await sees(row(page, "message · cancelled"), "address");
+    await sees(row(page, "no longer awaited"), "limit");
     await sees(region(page, "History"), /message arrived.*cancel requested.*cancelled on request/s);
     await assertAccessible(page, "unread messages");
   });

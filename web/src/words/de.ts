@@ -403,6 +403,7 @@ export const de: Words = {
       retrying: "läuft noch einmal",
       redriven: "neu gestartet",
       interrupted: "unterbrochen",
+      abandoned: "nicht mehr erwartet",
       unfinished: "nicht beendet",
       failed: "gescheitert",
       cancelled: "abgebrochen",

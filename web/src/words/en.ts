@@ -388,6 +388,7 @@ export const en = {
       retrying: "will run again",
       redriven: "redriven",
       interrupted: "interrupted",
+      abandoned: "no longer awaited",
       unfinished: "not finished",
       failed: "failed",
       cancelled: "cancelled",

@@ -372,6 +372,7 @@ export const zh: Words = {
       retrying: "等待重试",
       redriven: "已重新运行",
       interrupted: "已中断",
+      abandoned: "不再等待",
       unfinished: "未完成",
       failed: "已失败",
       cancelled: "已取消",

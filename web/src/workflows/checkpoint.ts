@@ -18,7 +18,7 @@ export interface SavedStep {
   total?: number;
   failed?: FailedChild[];
   // Only the journal of an `app.workflow` has the fields below.
-  status?: "running" | "waiting" | "retrying" | "redriven" | "done" | "failed" | "cancelled";
+  status?: "running" | "waiting" | "retrying" | "redriven" | "done" | "failed" | "cancelled" | "abandoned";
   attempts?: number;
   /** Of the last attempt that has failed, unless that failure is final. */
   lastError?: string;

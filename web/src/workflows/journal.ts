@@ -13,6 +13,7 @@ const STATUSES = new Map<unknown, SavedStep["status"]>([
   ["done", "done"],
   ["failed", "failed"],
   ["cancelled", "cancelled"],
+  ["abandoned", "abandoned"],
 ]);
 
 export type Bytes = Uint8Array<ArrayBuffer>;
@@ -53,7 +54,7 @@ function withStatus(step: SavedStep, status: SavedStep["status"], record: Fields
   if (status === "retrying") return { ...next, lastError: textOf(error) };
   if (status === "redriven") return { ...next, lastError: step.error };
   if (status === "failed") return { ...next, end, error: textOf(error), lastError: undefined };
-  if (status === "cancelled") return { ...next, end };
+  if (status === "cancelled" || status === "abandoned") return { ...next, end };
   if (status === "waiting")
     return {
       ...next,

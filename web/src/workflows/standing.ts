@@ -16,6 +16,7 @@ export const STANDING_LOOKS = {
   done: "done",
   failed: "dead",
   cancelled: "cancelled",
+  abandoned: "cancelled",
 } as const satisfies Record<string, State>;
 
 export function standingOf({ status, end, error }: SavedStep, state: State): keyof typeof STANDING_LOOKS {

@@ -45,7 +45,7 @@ function Result({ step, onOpen }: { step: SavedStep; onOpen: () => void }) {
   const { workflow } = words();
   const preview = useMemo(() => JSON.stringify(value)?.slice(0, PREVIEW), [value]);
   if (error && kind !== "gather") return <Foreign text={error} />;
-  if (kind === "sleep" || status === "cancelled") return null;
+  if (kind === "sleep" || status === "cancelled" || status === "abandoned") return null;
   if (status === "waiting" && kind !== "gather") return <Foreign text={awaitedText(step)} />;
   if (kind === "wait" && (value ?? null) === null) return <div class="muted">{end && workflow.noSignal}</div>;
   if (from?.kind === "timeout") return <div class="muted">{workflow.nothingCame}</div>;

@@ -23,7 +23,7 @@ export type Source = { kind: "signal" | "message" | "timeout"; name?: string | n
 
 /** Readers ignore the fields and the values of `is` that they do not know. */
 export interface JournalRecord {
-  is: "begun" | "retry" | "round" | "done" | "failed" | "cancelled" | "fatal" | "reset" | "state";
+  is: "begun" | "retry" | "round" | "done" | "failed" | "cancelled" | "abandoned" | "fatal" | "reset" | "state";
   /** The unique name of a step or wait. Only a state has none. */
   name?: string;
   /** The first record of a name has it. */

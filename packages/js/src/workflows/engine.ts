@@ -246,7 +246,15 @@ export class Engine implements Situation {
     return this.#save(records, { cancelChildren: true });
   }
 
-  #opening({ name, kind, signals, messages, due }: WaitCall): JournalRecord {
+  /** The records of the calls that have lost a race, which would otherwise be shown as waiting. */
+  #abandoned(): JournalRecord[] {
+    const hasLost = (name: string) => this.calls.open.get(name)?.interest.isWanted === false && !this.runs.runs(name);
+    return [...this.#store.history.underWay].filter(hasLost).map((name) => ({ name, is: "abandoned" }));
+  }
+
+  #opening(call: WaitCall): JournalRecord {
+    const { name, kind, signals, messages } = call;
+    const due = dueOf(this.calls, call);
     const until = due === undefined ? undefined : timeAfter(0, (due - this.inbox.clock) / 1000).until;
     return { name, is: "begun", kind, due, until, ...(signals.length > 0 && { signals }), ...(messages.length > 0 && { messages }) };
   }
@@ -255,7 +263,7 @@ export class Engine implements Situation {
     const { calls, runs } = this;
     const unstarted = new Set<Called>(steps.filter((call) => !calls.entryOf(call)));
     const begun = steps.map((call) => ({ name: call.name, is: "begun" as const, kind: call.kind, attempt: this.#attemptOf(call) }));
-    await this.#save([...begun, ...waits.map((call) => this.#opening(call))]);
+    await this.#save([...this.#abandoned(), ...begun, ...waits.map((call) => this.#opening(call))]);
     if (this.inbox.isStale) {
       // The steps count as begun, so they run even if the news cannot be read.
       await this.#look().catch((error) => this.refuse(error));
@@ -271,7 +279,8 @@ export class Engine implements Situation {
     const { calls, inbox } = this;
     calls.checkSuspension();
     this.suspendedAt = first ?? active.find(isAwaited) ?? active[0];
-    const records = active.filter(isWait).flatMap((call) => (calls.entryOf(call)?.isOpen ? [] : [this.#opening(call)]));
+    const opening = active.filter(isWait).filter(({ name }) => !this.#store.history.underWay.has(name));
+    const records = [...this.#abandoned(), ...opening.map((call) => this.#opening(call))];
     const gathers = active.filter(isGather);
     for (const call of gathers.filter((gather) => !calls.entryOf(gather)?.gather?.children)) {
       records.push(await sendGather(this.#client, this.#attempt, call, calls.entryOf(call), this.#store.header.run));

@@ -26,6 +26,8 @@ export class History {
   readonly entries = new Map<string, Entry>();
   /** The failures that the workflow has died of. They are void once it has gone on. */
   readonly fatal = new Map<string, JournalRecord>();
+  /** The names that have begun, and have neither an outcome nor been abandoned since. */
+  readonly underWay = new Set<string>();
   state: JournalRecord | undefined;
   lastName: string | undefined;
   #count = 0;
@@ -35,6 +37,9 @@ export class History {
     const position = this.#count++;
     if (is === "state") this.state = record;
     if (name === undefined || !(kind || this.entries.has(name))) return;
+    if (is === "begun" || is === "retry") this.underWay.add(name);
+    if (is === "abandoned" || isOutcome(record)) this.underWay.delete(name);
+    if (is === "abandoned") return;
     if (is === "begun" || !this.entries.has(name)) this.fatal.clear();
     const entry = this.entries.get(name) ?? { kind, first: position, failures: 0 };
     this.entries.set(name, entry);

@@ -246,7 +246,7 @@ class Driver:
         if self._context.is_draining:
             return not self.runs and self._hand_over()
         spared = {call.name for _, call in steps if not self._agenda.may_cancel(call)}
-        self._save([*self._waits.unsaved(),
+        self._save([*self._waits.abandoned(self.runs), *self._waits.unsaved(),
                     *({"name": call.name, "kind": "step", "is": "begun", "attempt": self._attempt_of(call)} for _, call in steps)])
         runs = [self._new_run(caller, call) for caller, call in steps]
         try:
@@ -306,7 +306,8 @@ class Driver:
 
     def _save(self, records: list[Object], operation: Operation | None = None) -> bool:
         operation = operation or {"op": "checkpoint"}
-        operation["step"] = self._has_advanced() and any(record["is"] != "begun" and record.get("counts", True) for record in records)
+        operation["step"] = self._has_advanced() and any(record["is"] not in ("begun", "abandoned") and record.get("counts", True)
+                                                         for record in records)
         self._unlocked(lambda: self._store.save(BLOCKING, records, operation))
         for record in records:
             self._agenda.note_saved(record["name"])

@@ -27,6 +27,7 @@ class History:
         self.entries: dict[str, Entry] = {}  # In the order of their first records.
         self.fatal: dict[str, Object] = {}  # The failures of which the task has died, unless it has gone on since.
         self.unread_gathers: set[str] = set()
+        self.under_way: set[str] = set()  # The names that have begun, and have neither an outcome nor been abandoned since.
         self.read_signals: set[str] = set()
         self.state: Object = {}  # The last record of it.
         self._position = 0
@@ -40,6 +41,8 @@ class History:
             self.state = record
         elif what == "fatal":
             self.fatal[name] = record
+        elif what == "abandoned":
+            self.under_way.discard(name)
         elif what == "reset":
             self._reset(name)
         elif what in ("begun", "retry", "round", *OUTCOMES):
@@ -52,6 +55,7 @@ class History:
         entry.is_open, entry.due, entry.is_postponed = record["is"] == "begun", record.get("due"), record.get("counts") is False
         entry.failures += record["is"] in ("retry", "failed") and not entry.is_postponed
         entry.runs += entry.is_open - record.get("unrun", False)
+        (self.under_way.discard if record["is"] in OUTCOMES else self.under_way.add)(name)
         if record["is"] in OUTCOMES:
             entry.outcome, entry.position = record, self._position
         if record.get("from", {}).get("kind") == "signal":

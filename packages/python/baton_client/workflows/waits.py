@@ -3,6 +3,7 @@
 import asyncio
 import copy
 import math
+from collections.abc import Container
 from contextlib import suppress
 
 from ..endings import GiveUp
@@ -78,7 +79,12 @@ class Waits:
         now = self._inbox.now()
         return [{"name": wait.name, "kind": wait.kind, "is": "begun", **({} if wait.due is None else due_in(now, (wait.due - now) / 1000)),
                  **{field: names for field, names in [("signals", wait.signals), ("messages", wait.messages)] if names}}
-                for wait in self._open() if not self._is_saved(wait)]
+                for wait in self._open() if not (self._is_saved(wait) and wait.name in self._store.history.under_way)]
+
+    def abandoned(self, running: Container[str] = ()) -> list[Object]:
+        """The records of the calls that nobody awaits any more, which would otherwise be shown as waiting."""
+        return [{"name": name, "is": "abandoned"} for name in sorted(self._store.history.under_way)
+                if name in self._agenda.called_at and not self._agenda.is_open(name) and name not in running]
 
     def _copy_of(self, call: GatherCall) -> Object:
         saved = self._entries[call.name].gather if call.name in self._entries else {}
@@ -101,7 +107,7 @@ class Waits:
 
     def suspend(self) -> Pause:
         """Notes what the task waits for, since its calls are no longer open when the handler has been left."""
-        self._records = self.unsaved()
+        self._records = [*self.abandoned(), *self.unsaved()]
         self._gathers = [] if self._agenda.has_outcome() else [call for _, call in self._agenda.open(GatherCall)]
         due, first = min(self.timers(), key=lambda timer: timer[0], default=(math.inf, None))
         self._due, name = due, (first or next(self._agenda.open(OpenCall))[1]).name
