@@ -134,6 +134,16 @@ inBothWorlds("a race in a workflow", (it) => {
     assert.deepEqual(await resultOf(handler), [1, 2]);
   });
 
+  it("between async functions survives suspensions, and leaves other races alone", async ({ resultOf }) => {
+    const after = async (job, name, pause) => (await job.sleep(name, pause)) ?? name;
+    const foreign = () => sleep(1).then(() => Promise.race([sleep(1), sleep(50)]));
+    const handler = async (job) => {
+      await Promise.all([job.step("beside", () => sleep(100)), foreign()]);
+      return Promise.race([after(job, "late", "1h"), after(job, "soon", 0.2)]);
+    };
+    assert.equal(await resultOf(handler), "soon");
+  });
+
   it("against anything else is refused by name", async ({ app, queue, resultOf }) => {
     const child = app.task("child", { queue }, () => 1);
     const late = (job) => sleep(20).then(() => job.step("late", Date.now));
@@ -141,6 +151,8 @@ inBothWorlds("a race in a workflow", (it) => {
       [(job) => Promise.race([job.step("slow", () => sleep(300)), sleep(100)]), /'slow' is raced against something that is no step/],
       [(job) => Promise.race([job.wait("go"), sleep(60_000, 0, { ref: false })]), /'go' is raced against/],
       [(job) => Promise.race([job.step("slow", () => sleep(300)), late(job)]), /'slow' is raced against/],
+      [(job) => Promise.race([(async () => job.step("slow", () => sleep(300)))(), sleep(100)]), /'slow' is raced against/],
+      [(job) => Promise.race([(async () => job.wait("go"))(), sleep(60_000, 0, { ref: false })]), /'go' is raced against/],
       [(job) => Promise.race([job.gather("all", [child.call()]), job.step("a", Date.now)]), /'all' has lost a race against 'a'/],
       [
         (job) => Promise.race([(async () => job.receive("m"))(), job.sleep("nap", 0)]).then(() => job.receive("m")),

@@ -8,7 +8,7 @@ import { CancelRequested, ChildFailed, GiveUp, type Raised, StepFailed, WaitTime
 import { Heap } from "../values/heap.js";
 import type { Kind } from "../values/journal.js";
 import { nextTurn } from "../values/timers.js";
-import { Interest, type Observer, type Race, watched, watchRaces } from "./awaiting.js";
+import { Interest, type Observer, type Race, watchedCall, watchRaces } from "./awaiting.js";
 import type { Gather } from "./children.js";
 import type { Entry, History, SavedOutcome } from "./history.js";
 import type { Wanted } from "./inbox.js";
@@ -99,7 +99,7 @@ export class Calls implements Observer<Called> {
     this.open.set(name, call);
     this.calledAt.set(name, call.calledAt);
     this.beginTurn();
-    return watched(promise, { observer: this, subjects: [call], interest: call.interest });
+    return watchedCall(promise, { observer: this, subjects: [call], interest: call.interest });
   }
 
   /** Must follow each save of an outcome. */
@@ -168,14 +168,18 @@ export class Calls implements Observer<Called> {
   decided(race: Race<Called>): void {
     this.#races.delete(race);
     const losers = race.subjects.filter(({ name }) => this.open.has(name));
-    if (!this.turn && losers.length > 0) this.#listener.refuse(foreignRace(race));
+    const hasLosers = losers.length > 0 || (race.others > 0 && [...this.open.values()].some(isAwaited));
+    if (!this.turn && hasLosers) this.#listener.refuse(foreignRace(race));
     this.#losers.push(...losers.filter(isGather));
   }
 
   /** Throws GiveUp if a race has a member that no call can settle. A suspension would drop that member, so it could never win. */
   checkSuspension(): void {
     const awaited = [...this.open.values()].filter(isAwaited);
-    for (const race of this.#races) if (race.others > 0 && awaited.every((call) => race.subjects.includes(call))) throw foreignRace(race);
+    for (const race of this.#races) {
+      const awaits = awaited.reduce((sum, call) => sum + (race.subjects.includes(call) ? 0 : call.interest.uses), 0);
+      if (race.others > awaits) throw foreignRace(race);
+    }
   }
 
   /** Throws GiveUp if the handler has returned without awaiting a wait. */
@@ -207,7 +211,7 @@ export class Calls implements Observer<Called> {
   }
 }
 
-function foreignRace({ subjects: [first] }: Race<Called>): GiveUp {
+function foreignRace({ first }: Race<Called | undefined>): GiveUp {
   const advice = "use the option timeout or race against job.sleep(), and put all other work into steps";
   return new GiveUp(
     `'${first?.name}' is raced against something that is no step or wait, so a replay could have another winner: ${advice}`,
