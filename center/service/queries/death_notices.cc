@@ -68,7 +68,13 @@ void DeathNotices::hand_out(const v1::DeathNoticeTake& query, const Caller& call
     ++handed_out_;
     TaskView view = ledger.find(task).value();
     view.signals.clear();
-    if (view.checkpoint) encode_place(view, v1::RECORD_CHECKPOINT, answer.mutable_checkpoint());
+    // Of a checkpoint in pieces, the notice has the first, which tells the workflow's last restart.
+    if (const std::vector<Piece> pieces = ledger.checkpoint_pieces(task); !pieces.empty()) {
+      TaskView first = view;
+      first.checkpoint = pieces.front().place;
+      first.checkpoint_token = pieces.front().token;
+      encode_place(first, v1::RECORD_CHECKPOINT, answer.mutable_checkpoint());
+    }
     encode_view(std::move(view), manager_of(task, ledger.managers(/*removed_too=*/true)),
                 answer.mutable_answer()->mutable_task());
     break;

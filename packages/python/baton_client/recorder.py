@@ -96,7 +96,8 @@ class Recorder(StandIn):
             while self._rules and self._rules.deaths:
                 if handler := self._app.handlers.get((task := self._rules.deaths.popleft())["taskType"]):
                     is_idle = False  # A hook may send tasks.
-                    yield handler, to_claim(dict(task, token="", attempt=task.get("attempts", 0)))
+                    checkpoint = self._workflows[task["taskId"]].read(0).decode() or task.get("checkpoint", "")
+                    yield handler, to_claim(dict(task, token="", attempt=task.get("attempts", 0), checkpoint=checkpoint))
             if is_idle and not self._end_next_timer():
                 return
             rounds += not is_idle

@@ -52,6 +52,16 @@ def test_a_workflow_needs_one_slot_and_goes_on_in_the_other_language(shop: Shop)
         shop.sender.call("signal", task, "late", True)
 
 
+def test_without_the_right_to_look_a_hook_gets_the_keys_and_arguments_of_the_last_restart(shop: Shop):
+    shop.variables["SHOP_MONTHLY"] = "1"
+    shop.worker()
+    task = shop.sender.send("monthly", {"month": 1})
+    waits, = shop.await_notes(1, "waits")
+    shop.await_task(task, state="blocked")
+    shop.cluster.baton("task", "kill", task)
+    assert_fields(shop.await_notes(1, "told")[0], key=waits["key"], month=2)
+
+
 def test_an_early_signal_needs_no_suspend_and_a_wait_can_time_out(shop: Shop):
     name, value = "a/b ?&#%+ü", {"by": ["Zoë\n", False]}
     shop.await_task(task := shop.sender.send("listen", {"name": name, "timeout": "3d"}), state="ready")

@@ -232,9 +232,10 @@ export class MemoryBroker implements Broker, Testing {
   async #reportDeaths(): Promise<boolean> {
     const dead = [...this.#entries.values()].filter(({ info, reported }) => info.status === "FAILED" && !reported);
     for (const entry of dead) entry.reported = true;
-    for (const { task, uid, info } of dead.filter(({ task }) => this.#handlers.serves(task.taskType))) {
+    for (const { task, uid, info, workflow } of dead.filter(({ task }) => this.#handlers.serves(task.taskType))) {
       const { taskId, failures, attempts: attempt = 0, reason = "" } = info;
-      await this.#handlers.reportDeath({ ...task, taskId, uid, attempt, failures, reason, createdAt: new Date().toISOString() }, false);
+      const notice = { ...task, taskId, uid, attempt, failures, reason, createdAt: new Date().toISOString() };
+      await this.#handlers.reportDeath({ ...notice, checkpoint: workflow.pieces[0]?.toString() }, false);
     }
     return dead.length > 0;
   }

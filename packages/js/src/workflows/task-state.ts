@@ -43,7 +43,9 @@ export class TaskState {
   async readRestart(): Promise<object | undefined> {
     if (!this.isWorkflow || this.#workflow) return undefined;
     try {
-      const { header } = readJournal([await this.#client.checkpointFrom(this.#attempt.claim.taskId, 0)]);
+      // The notice of a dead task has the first piece, and no token.
+      const { taskId, token, checkpoint = "" } = this.#attempt.claim;
+      const { header } = readJournal([token ? await this.#client.checkpointFrom(taskId, 0, token) : Buffer.from(checkpoint)]);
       this.#runNumber = header?.run ?? 0;
       return header?.arguments;
     } catch {

@@ -395,12 +395,18 @@ class Execution(Context):
         self.lost, self.module = True, handler.module
         if is_last and handler.restart_arguments and self._app.last_failure_hooks:
             with suppress(BatonError, ValueError):  # The steps may be lost, or be those of an app.task.
-                header = journal.parse(block(self.sender.backend.checkpoint_from(BLOCKING, self.claim.task_id, 0)))
+                header = journal.parse(self._first_piece())
                 self.enter_run(header.run, header.arguments)
         running_job.set(job := Job(self, handler))
         self.log_failure(attempt, error.reason, error)
         if is_last:
             self.call_last_failure_hooks(job, error)
+
+    def _first_piece(self) -> bytes:
+        """The notice of a dead task has it. Any other last failure is told while the claim is still held."""
+        if not self.claim.token:
+            return utf8(self.claim.checkpoint)
+        return block(self.sender.backend.checkpoint_from(BLOCKING, self.claim.task_id, 0, self.claim.token))
 
     def log_failure(self, attempt: int | None, reason: str, error: BaseException) -> None:
         """Call it in a context of its own."""

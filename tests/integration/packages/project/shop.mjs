@@ -3,7 +3,7 @@ import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { App, GiveUp, Postpone, Retry } from "baton-client";
 
-const { SHOP_QUEUE: queue, SHOP_FOLDER: folder, SHOP_SEND_TIMEOUT, SHOP_NEWER, SHOP_TOPIC, SHOP_HOOKS, SHOP_PARTS } = process.env;
+const { SHOP_QUEUE: queue, SHOP_FOLDER: folder, SHOP_SEND_TIMEOUT, SHOP_NEWER, SHOP_TOPIC, SHOP_HOOKS, SHOP_PARTS, SHOP_MONTHLY } = process.env;
 export const app = new App({ sendTimeout: Number(SHOP_SEND_TIMEOUT ?? 60) });
 export const tasks = {};
 
@@ -141,6 +141,15 @@ else tasks.newer = app.declare("newer", { queue });
 
 export const topic = SHOP_TOPIC ? app.topic(SHOP_TOPIC) : undefined;
 topic?.on({ queue: `${queue}.events` }, (event, job) => note(job, "start", { event: [event.offset, event.subject, event.payload] }));
+
+if (SHOP_MONTHLY) {
+  tasks.monthly = app.workflow("monthly", { queue }, ({ month }, job) => {
+    if (month === 1) return job.restart({ month: 2 });
+    note(job, "waits", { key: job.key("charge"), month });
+    return job.receive("never");
+  });
+  app.onLastFailure((job) => note(job, "told", { key: job.key("charge"), month: job.input.month }));
+}
 
 if (SHOP_HOOKS) {
   app.aroundSend((calls, next) => {

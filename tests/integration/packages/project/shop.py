@@ -223,6 +223,17 @@ if "SHOP_HOOKS" in os.environ:
         yield
         note("after", job, starts=starts_of(job))
 
+if "SHOP_MONTHLY" in os.environ:
+    @app.workflow(queue=QUEUE)
+    def monthly(month):
+        job = current_job()
+        if month == 1:
+            job.restart(month=2)
+        note("waits", key=job.key("charge"), month=month)
+        job.receive("never")
+
+    app.on_last_failure(lambda job, error: note("told", job, key=job.key("charge"), month=job.arguments["month"]))
+
 if "SHOP_TRACING" in os.environ:
     from opentelemetry import trace
     from opentelemetry.sdk.trace import TracerProvider
