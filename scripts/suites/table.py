@@ -94,15 +94,17 @@ SIMULATIONS = [
                      (150, f"--{kind} --centers 3 --replicas 3")),
             [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim")
       for name, kind in (("workflows", "workflows"), ("schedule-sim", "schedules"))),
-    Suite("move-sim/seeds", 6, "Simulated clusters that drain, repair and add managers.",
+    Suite("move-sim/seeds", 7, "Simulated clusters that drain, repair and add managers.",
           simulate("moves", *((200, f"--moves {shape}")
-                              for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3"))),
+                              for shape in ("", "--topics", "--replicas 3", "--replicas 3 --topics", "--centers 3 --replicas 3",
+                                            "--replicas 3 --workflows"))),
           [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
     Suite("move-sim/steps", 2, "A crash at the steps of a drain, a repair and a balance.",
           sweeps("drain", "drain --replicas 3", "drain --topics", "repair", "balance"), [PRODUCT, SIMULATOR], covers=f"{CORE} tests/sim"),
-    Suite("backup-sim/seeds", 6, "Simulated clusters that are backed up and restored.",
+    Suite("backup-sim/seeds", 7, "Simulated clusters that are backed up and restored.",
           simulate("backups", *((250, f"--backups {shape}")
-                                for shape in ("", "--centers 3 --replicas 3", "--topics --moves", "--replicas 3 --topics --moves"))),
+                                for shape in ("", "--centers 3 --replicas 3", "--topics --moves", "--replicas 3 --topics --moves",
+                                              "--workflows --moves"))),
           [PRODUCT, SIMULATOR], covers=f"{CORE} backup tests/sim"),
     Suite("backup-sim/steps", 2, "A crash at the steps of a backup and a restore.",
           sweeps("backup", "restore", "backup --centers 3 --replicas 3 --topics", "restore --replicas 3 --topics"),
