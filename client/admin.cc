@@ -93,7 +93,7 @@ void Admin::signal(TaskId, Signal, Duration, Callback<TaskState> done) {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
-void Admin::set_signal(TaskId, Signal, Duration, Callback<ActOutcome> done) {
+void Admin::set_signal(TaskId, Signal, std::string_view, Duration, Callback<ActOutcome> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot send signals"));
 }
 

@@ -12,6 +12,7 @@
 #include <functional>
 #include <future>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "client/admin_values.h"
@@ -220,8 +221,10 @@ class Admin {
   // that keeps the most loses its oldest, also those that it has now. Needs feature level 8.
   virtual void set_finished_max(std::uint64_t finished_max, Duration timeout,
                                 Callback<CenterInfo> done);
-  // Like signal(), but the outcome also tells whether the value was ignored.
-  virtual void set_signal(TaskId task, Signal signal, Duration timeout, Callback<ActOutcome> done);
+  // Like signal(), but the outcome also tells whether the value was ignored. If you repeat the call with the
+  // same `id`, a workflow that has restarted meanwhile does not get the signal again. The id may be empty.
+  virtual void set_signal(TaskId task, Signal signal, std::string_view id, Duration timeout,
+                          Callback<ActOutcome> done);
   // Adds a message to the task's inbox. Repeating it with the same id is safe for 15 minutes. Fails with
   // retry_later if the inbox is full, and with conflict if the task has ended. This and the next two need
   // feature level 8.

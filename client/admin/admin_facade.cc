@@ -9,6 +9,7 @@
 #include "client/admin/reason_groups.h"
 #include "client/admin/task_search.h"
 #include "common/base/agent_rules.h"
+#include "common/base/hashes/hash64.h"
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 #include "common/base/wire/wire_ledger.h"
@@ -179,19 +180,25 @@ void AdminFacade::act(TaskAction action, std::vector<TaskId> tasks, std::string 
 }
 
 void AdminFacade::signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) {
-  set_signal(task, std::move(signal), timeout,
+  set_signal(task, std::move(signal), {}, timeout,
              [done = std::move(done)](const Result<ActOutcome>& acted) {
                acted.ok() ? done(acted.value().state) : done(acted.status());
              });
 }
 
-void AdminFacade::set_signal(TaskId task, Signal signal, Duration timeout,
+void AdminFacade::set_signal(TaskId task, Signal signal, std::string_view id, Duration timeout,
                              Callback<ActOutcome> done) {
   const Status valid = validate_signal(signal);
-  act_on_one(
-      valid,
-      {.action = TaskAction::kSignal, .tasks = {task}, .reason = {}, .signal = std::move(signal)},
-      timeout, std::move(done));
+  // A caller may give one id to several signals.
+  Hash64 hash;
+  for (const std::string_view part : {id, {signal.name}, {signal.value}}) hash.add(part);
+  act_on_one(valid,
+             {.action = TaskAction::kSignal,
+              .tasks = {task},
+              .reason = {},
+              .signal = std::move(signal),
+              .signal_id = id.empty() ? 0 : hash.value()},
+             timeout, std::move(done));
 }
 
 void AdminFacade::send_message(TaskId task, TaskMessage message, Duration timeout,

@@ -27,7 +27,8 @@ class AdminFacade final : public Admin {
                     Callback<TaskContent> done) override;
   void task_checkpoint(TaskId task, Duration timeout, Callback<std::string> done) override;
   void signal(TaskId task, Signal signal, Duration timeout, Callback<TaskState> done) override;
-  void set_signal(TaskId task, Signal signal, Duration timeout, Callback<ActOutcome> done) override;
+  void set_signal(TaskId task, Signal signal, std::string_view id, Duration timeout,
+                  Callback<ActOutcome> done) override;
   void send_message(TaskId task, TaskMessage message, Duration timeout,
                     Callback<ActOutcome> done) override;
   void task_workflow(TaskId task, Token token, Duration timeout,

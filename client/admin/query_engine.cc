@@ -146,6 +146,7 @@ void QueryEngine::act(v1::Act act, Duration timeout, Acted acted) {
   Question question;
   question.subjects = subjects_of_act(act);
   if (act.action() == v1::SIGNAL) {
+    if (act.signal_id() == 0) act.set_signal_id(random_.next());
     // A signal need only wait for those with the same name.
     for (std::uint64_t& task : question.subjects)
       task ^= subject_named("signal", act.signal().name());

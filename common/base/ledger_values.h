@@ -89,6 +89,7 @@ struct ActOn {
   std::string user{};
   Signal signal{};
   TaskMessage message{};
+  std::uint64_t signal_id = 0;
 };
 
 // ---- outcomes -----------------------------------------------------------------------------------

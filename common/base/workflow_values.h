@@ -15,6 +15,7 @@ namespace baton {
 
 inline constexpr std::size_t kCheckpointPiecesMax = 64;
 inline constexpr std::size_t kMessageValueBytesMax = 4096;
+// The limits of an inbox are twice as high for a message of a name that it has none of.
 inline constexpr std::size_t kInboxMessagesMax = 256;
 inline constexpr std::size_t kInboxBytesMax = std::size_t{256} << 10;
 

@@ -104,7 +104,10 @@ void clear_fields_of_level_8(Command& command) {
       operation.clear_workflow();
     }
   }
-  if (command.has_act_on()) command.mutable_act_on()->clear_task_message();
+  if (command.has_act_on()) {
+    command.mutable_act_on()->clear_task_message();
+    command.mutable_act_on()->clear_signal_id();
+  }
 }
 
 template <class Command>

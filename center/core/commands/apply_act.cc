@@ -156,7 +156,7 @@ Status act(Work& work, TaskId task, const TaskFacts& facts, const ActOn& command
       return act_run_now(work, task, facts);
     case TaskAction::kSignal:
       if (!work.since(Rules::k7)) break;
-      return send_signal(work, task, facts, command.signal);
+      return send_signal(work, task, facts, command.signal, command.signal_id);
     case TaskAction::kMessage:
       if (!work.since(Rules::k8)) break;
       return send_message(work, task, facts, command.message);

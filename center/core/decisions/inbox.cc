@@ -1,5 +1,6 @@
 #include "center/core/decisions/inbox.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,9 +39,11 @@ void announce_news(Work& work, TaskId task, const TaskFacts& facts, Cause cause,
 }
 
 Status check_room(const WorkflowTable& workflows, TaskId task, const Arrival& message) {
-  const WorkflowTable::Inbox inbox = workflows.inbox(task);
-  if (inbox.messages >= kInboxMessagesMax ||
-      inbox.bytes + message.name.size() + message.value.size() > kInboxBytesMax) {
+  const WorkflowTable::Inbox inbox = workflows.inbox(task, message.name);
+  // Otherwise, messages of other names could keep out the one that the workflow waits for.
+  const std::size_t factor = inbox.has_name ? 1 : 2;
+  if (inbox.messages >= factor * kInboxMessagesMax ||
+      inbox.bytes + message.name.size() + message.value.size() > factor * kInboxBytesMax) {
     return {ErrorCode::kRetryLater,
             "the task's inbox is full: it holds 256 unread messages or 256 KiB"};
   }
@@ -58,9 +61,11 @@ bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal) {
   return value != nullptr && *value != signal.value;
 }
 
-Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal) {
+Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal,
+                   std::uint64_t id) {
   Tables& tables = work.tables;
   BATON_RETURN_IF_ERROR(validate_signal(signal));
+  if (id != 0 && tables.workflows.knows({task, id})) return {};
   BATON_RETURN_IF_ERROR(check_may_run(tables, facts, "signal"));
   if (tables.signals.has(task, signal.name)) return {};
   if (tables.signals.of(task).size() >= kSignalsPerTaskMax)
@@ -72,8 +77,9 @@ Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal
   }
   tables.signals.add(task, signal);
   if (work.since(Rules::k8)) {
-    Arrival arrival = arrive(work, task, signal.name);
-    tables.workflows.rows[task].signals.push_back(std::move(arrival));
+    const Arrival arrival = arrive(work, task, signal.name);
+    tables.workflows.rows[task].signals.emplace_back(signal.name, arrival.number, arrival.clock_ms,
+                                                     id);
   }
   announce_news(work, task, facts, Cause::kSignal, signal.name);
   return {};
@@ -117,10 +123,17 @@ Status request_cancel(Work& work, TaskId task, const TaskFacts& facts) {
 
 void take_from_inbox(Tables& tables, TaskId task, const WorkflowOptions& save) {
   for (const std::uint64_t number : save.received) tables.workflows.remove_message(task, number);
+  std::vector<SignalArrival>& arrivals = tables.workflows.rows[task].signals;
   for (const std::string& name : save.forget_signals) {
     tables.signals.remove(task, name);
-    std::erase_if(tables.workflows.rows[task].signals,
-                  [&name](const Arrival& signal) { return signal.name == name; });
+    const auto arrival = std::ranges::find(arrivals, name, &SignalArrival::name);
+    if (arrival == arrivals.end()) continue;
+    // Its sender may still repeat the request, which must not give the next run the signal again.
+    tables.workflows.forget_ids(tables.counters.led_ms());
+    if (arrival->id != 0)
+      tables.workflows.remember({task, arrival->id},
+                                tables.counters.led_ms() + kMessageIdsKept.count());
+    arrivals.erase(arrival);
   }
 }
 

@@ -14,7 +14,8 @@ inline constexpr Millis kMessageIdsKept{15 * 60'000};
 // Returns true if the task already has this signal with another value.
 bool ignores_signal(const Tables& tables, TaskId task, const Signal& signal);
 // Keeps the signal if it is the task's first of that name. Like the next two, it wakes a task that waits for it.
-Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal);
+Status send_signal(Work& work, TaskId task, const TaskFacts& facts, const Signal& signal,
+                   std::uint64_t id);
 // The task may be forgotten, since a repetition of the message must still succeed.
 Status send_message(Work& work, TaskId task, const TaskFacts& facts, const TaskMessage& message);
 Status request_cancel(Work& work, TaskId task, const TaskFacts& facts);

@@ -25,9 +25,9 @@ WorkflowInfo Ledger::workflow(TaskId task, Millis later) const {
                     .forced = row.forced};
   for (const Piece& piece : row.pieces) info.piece_bytes.push_back(piece.place.bytes);
   for (Signal& signal : tables.signals.of(task)) {
-    const auto arrival = std::ranges::find(row.signals, signal.name, &Arrival::name);
-    info.signals.push_back(arrival == row.signals.end() ? Arrival{signal.name} : *arrival);
-    info.signals.back().value = std::move(signal.value);
+    const auto arrival = std::ranges::find(row.signals, signal.name, &SignalArrival::name);
+    const SignalArrival when = arrival == row.signals.end() ? SignalArrival() : *arrival;
+    info.signals.emplace_back(signal.name, std::move(signal.value), when.number, when.clock_ms);
   }
   const TaskFacts facts = facts_of(tables, task);
   if (!facts.queue) return info;

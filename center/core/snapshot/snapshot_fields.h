@@ -208,6 +208,8 @@ void fields(auto& ar, Suspension& wait) {
 
 void fields(auto& ar, Arrival& a) { ar(a.name, a.value, a.number, a.clock_ms, a.starts); }
 
+void fields(auto& ar, SignalArrival& s) { ar(s.name, s.number, s.clock_ms, s.id); }
+
 void fields(auto& ar, Piece& p) { ar(p.place.shard, p.place.lsn, p.place.bytes, p.token); }
 
 void fields(auto& ar, WorkflowRow& w) {

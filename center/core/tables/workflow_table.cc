@@ -35,12 +35,13 @@ std::vector<Arrival> WorkflowTable::messages(TaskId task) const {
   return unread;
 }
 
-WorkflowTable::Inbox WorkflowTable::inbox(TaskId task) const {
+WorkflowTable::Inbox WorkflowTable::inbox(TaskId task, std::string_view name) const {
   Inbox unread;
   if (messages_.empty()) return unread;
   for (auto at = messages_.lower_bound({task, 0}); !at.done() && at->first.first == task; ++at) {
     ++unread.messages;
     unread.bytes += at->second.name.size() + at->second.value.size();
+    unread.has_name |= at->second.name == name;
   }
   return unread;
 }
@@ -63,6 +64,7 @@ void WorkflowTable::remove_message(TaskId task, std::uint64_t number) {
 }
 
 void WorkflowTable::remember(const MessageId& id, std::int64_t until_ms) {
+  if (knows(id) || ids_.size() >= kIdsMax) return;
   ids_.insert(id, {});
   id_ends_.insert({until_ms, id}, {});
 }

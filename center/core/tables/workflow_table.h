@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -17,9 +18,17 @@
 
 namespace baton::center {
 
+// When a signal came, and by which request. Its value is in the SignalTable.
+struct SignalArrival {
+  std::string name;
+  std::uint64_t number = 0;
+  std::int64_t clock_ms = 0;
+  std::uint64_t id = 0;
+};
+
 struct WorkflowRow {
   std::vector<Piece> pieces;
-  std::vector<Arrival> signals;  // Without values, which are in the SignalTable.
+  std::vector<SignalArrival> signals;
   std::uint64_t news = 0;        // How many signals, messages and requests to cancel have come.
   std::uint64_t last_start = 0;  // The number of the newest message with `starts`.
   std::int64_t ahead_ms = 0;     // How far run-now has moved the task's clock beyond real time.
@@ -31,7 +40,8 @@ struct WorkflowRow {
 class WorkflowTable {
  public:
   using MessageKey = std::pair<TaskId, std::uint64_t>;  // with the message's number
-  using MessageId = std::pair<TaskId, std::uint64_t>;   // with the hash of the sender's id
+  using MessageId =
+      std::pair<TaskId, std::uint64_t>;  // with the hash of the sender's id, also a signal's
   using IdEnds = PagedSet<std::pair<std::int64_t, MessageId>>;
   static constexpr std::size_t kMessageBytesMax = std::size_t{256} << 20;  // in the whole cluster
   static constexpr std::size_t kIdsMax = 2'000'000;
@@ -39,6 +49,7 @@ class WorkflowTable {
   struct Inbox {
     std::uint32_t messages = 0;
     std::size_t bytes = 0;
+    bool has_name = false;
   };
 
   // Returns a blank row if the task has none.
@@ -53,13 +64,14 @@ class WorkflowTable {
 
   // Returns the unread messages, oldest first.
   [[nodiscard]] std::vector<Arrival> messages(TaskId task) const;
-  [[nodiscard]] Inbox inbox(TaskId task) const;
+  [[nodiscard]] Inbox inbox(TaskId task, std::string_view name = {}) const;
   [[nodiscard]] bool has_room_for(const Arrival& message) const;
   void add_message(TaskId task, Arrival message);
   // Does nothing if the message has left already.
   void remove_message(TaskId task, std::uint64_t number);
 
   [[nodiscard]] bool knows(const MessageId& id) const { return ids_.find(id) != nullptr; }
+  // Does nothing if the id is known, or if the table is full.
   void remember(const MessageId& id, std::int64_t until_ms);
   // Forgets a few of the ids whose time is over. That is enough, if it precedes each remember().
   void forget_ids(std::int64_t now_ms);

@@ -107,6 +107,7 @@ void map_fields(auto& wire, Is<ActOn> auto& act) {
     BATON_FIELD(signal, act.signal);
   if (kIsReading<decltype(wire)> || act.action == TaskAction::kMessage)
     BATON_FIELD(task_message, act.message);
+  BATON_FIELD(signal_id, act.signal_id);
 }
 
 // Selects and returns the member of a v1::Command that holds this kind of session command.

@@ -52,7 +52,8 @@ void write_workflow(JsonWriter& json, const WorkflowInfo& info) {
 Status signal_task(Call& call) {
   if (call.value == "null") return wrong("the value must not be null");
   BATON_RETURN_IF_ERROR(call.fields.check());
-  call.admin().set_signal(call.task, {call.name, call.has_body ? call.value : "true"}, kAskTimeout,
+  call.admin().set_signal(call.task, {call.name, call.has_body ? call.value : "true"},
+                          call.request().header("idempotency-key"), kAskTimeout,
                           call.reply.with(write_sent));
   return {};
 }

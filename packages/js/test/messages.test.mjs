@@ -47,6 +47,7 @@ onEachStage((stage) => {
     const impatient = stage.isReal ? new App({ url: stage.url, sendTimeout: 1 }) : app;
     t.after(() => impatient.close());
     await assert.rejects(impatient.run(run.id).message("m"), { code: "retry_later", retryable: true });
+    await run.message("another name");
   });
 
   it("a dead workflow takes messages", async (t) => {
@@ -193,6 +194,15 @@ it("an uncertain message is repeated with its id at the same task, also through 
   assert.match(requests[1].url, /tasks\/7\/messages\/m\?id=[\w-]{36}&starts=true$/);
   assert.deepEqual([requests.length, new Set(requests.map(({ url }) => url)).size], [5, 2]);
   assert.ok(requests.every(({ headers }) => headers["baton-saved-steps"] === "2"));
+});
+
+it("the tries of a signal have one key, and another signal has another", async (t) => {
+  const { app, requests } = await scripted(t, (_, count) => (count === 2 ? undefined : { status: "RUNNING" }));
+  await app.run("7").info();
+  await app.run("7").signal("renew");
+  await app.run("7").signal("renew");
+  const [, first, again, other] = requests.map(({ headers }) => headers["idempotency-key"]);
+  assert.ok(first && other && first === again && first !== other);
 });
 
 it("a message whose answer never comes has an unknown outcome", async (t) => {

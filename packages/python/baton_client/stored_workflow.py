@@ -91,7 +91,8 @@ class StoredWorkflow:
     def add_message(self, name: str, value: bytes, message_id: str, starts: bool) -> None:
         with self._lock:
             size = len(value) + sum(len(encode(each["value"])) for each in self._messages.values())
-            if len(self._messages) >= _MESSAGES_MAX or size > _INBOX_BYTES_MAX:
+            factor = 1 if any(each["name"] == name for each in self._messages.values()) else 2
+            if len(self._messages) >= factor * _MESSAGES_MAX or size > factor * _INBOX_BYTES_MAX:
                 raise BatonError("the task's inbox is full", code="retry_later", retryable=True)
             message = {"name": name, "value": json.loads(value), **self._arrival(), **({"starts": True} if starts else {})}
             self._messages[self.news] = message

@@ -12,6 +12,7 @@ import pytest
 from baton_client import BatonError, OutcomeUnknown, TaskCancelled, current_job
 from baton_client.transport import cluster
 from baton_client.transport.waiting import BLOCKING, block
+from baton_client.values import encode
 from support import PATIENCE, ROOT, raises, wait_for
 
 slow = pytest.mark.slow
@@ -62,6 +63,7 @@ def test_a_full_inbox_asks_the_sender_to_retry_later(flows, work, count, size):
         run.message("item", "x" * size)
     with raises("retry_later"), mock.patch.object(cluster, "pause_after", return_value=3600):
         run.message("item", "x" * 4000)
+    run.message("another name", "x" * 4000)
 
 
 def test_a_signal_says_whether_it_was_ignored(flows, work):
@@ -212,6 +214,27 @@ def test_a_message_whose_answer_is_lost_is_added_once(flows):
         with raises("outcome_unknown", kind=OutcomeUnknown), mock.patch.object(cluster, "pause_after", return_value=3600):
             run.message("item", 2)
     assert [message["value"] for message in block(backend.workflow(BLOCKING, run.id))["messages"]] == [1, 2]
+
+
+@slow
+def test_a_signal_whose_answer_is_lost_does_not_reach_the_run_after_a_restart(flows, queue):
+    run, backend = flows.collect.send(1), flows.app.internals.sender.backend
+    try_once, losses = backend.cluster.try_once, iter([True, False])
+    claim, = block(backend.request(BLOCKING, "POST", f"/queues/{queue}/claims", {"wait": 30}))["claims"]
+
+    async def restart_and_lose_answer(waiter, manager, *request):
+        answer = await try_once(waiter, manager, *request)
+        if next(losses):
+            restart = encode({"keep": 0, "sequence": 1, "checkpoint": "{}", "forgetSignals": ["renew"]})
+            await try_once(waiter, manager, "POST", f"/tasks/{run.id}/claims/{claim['token']}/checkpoint", restart, PATIENCE)
+            raise OutcomeUnknown("no answer")
+        return answer
+
+    with mock.patch.object(backend.cluster, "try_once", restart_and_lose_answer):
+        run.signal("renew")
+    assert "signals" not in run.info()
+    run.signal("renew")
+    assert run.info()["signals"] == {"renew": True}
 
 
 @slow

@@ -65,7 +65,7 @@ int send_signal(CommonOptions common, const SendOptions& options) {
   if (const Status valid = validate_signal(signal); !valid.ok())
     return usage_error("task signal", valid.message());
   return send_to_task(std::move(common), options, [&](Query& query, TaskId task) {
-    query.admin().set_signal(task, signal, query.timeout(),
+    query.admin().set_signal(task, signal, {}, query.timeout(),
                              std::bind_front(print_sent, std::ref(query), "signal", signal.name));
   });
 }

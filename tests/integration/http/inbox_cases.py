@@ -107,6 +107,20 @@ def test_messages_are_json_within_limits(a):
     assert {post_bytes(a, f"/tasks/{task}/messages/x", b'"%s"' % (b"x" * 4093))[0] for _ in range(64)} == {200}
     status, detail = post_bytes(a, f"/tasks/{task}/messages/x", b"1")
     assert status in (429, 503) and "inbox is full" in detail
+    assert {post_bytes(a, f"/tasks/{task}/messages/{name}", b'"%s"' % (b"x" * 4090))[0] for name in range(64)} == {200}
+    assert len(inbox_of(a, task)) == 128
+
+
+@two_managers
+def test_the_notice_of_a_dead_workflow_has_its_first_piece(a):
+    task = a.make("dead-pieces")
+    claim = take(a, "dead-pieces")
+    for keep, piece in enumerate(["first", "second"]):
+        a(f"POST {claim['url']}/checkpoint", {"keep": keep, "sequence": keep + 1, "checkpoint": piece})
+    a(f"POST {claim['url']}/release", {"news": 0})
+    a(f"POST /tasks/{task}/kill", {})
+    notice, = a("POST /dead/notices", {"queues": ["dead-pieces"]})["notices"]
+    assert notice["checkpoint"] == "first"
 
 
 @two_managers

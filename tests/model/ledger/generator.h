@@ -159,7 +159,7 @@ class Generator {
   std::vector<Grant> grants_;  // all grants so far, newest last
   std::map<SessionId, std::uint64_t> seqs_;
   std::map<ProducerId, std::uint64_t> producer_seqs_;
-  std::vector<std::pair<std::int64_t, ActOn>> messages_;  // with the real time of their first use
+  std::vector<std::pair<std::int64_t, ActOn>> messages_;  // and signals, with their first real time
   std::uint64_t serial_ = 0;  // for the ids of messages and the places of pieces
   std::uint64_t lives_ = 0;
   std::uint64_t boot_ = 1;          // the boot id of the center's machine

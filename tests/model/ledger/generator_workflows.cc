@@ -110,6 +110,10 @@ Command Generator::signal() {
   c.signal = {"s" + std::to_string(random_.below(3)), std::to_string(random_.below(9))};
   if (chance(2)) c.signal.name.clear();
   if (chance(4)) c.signal.value.resize(1024 + random_.below(2), '1');
+  if (inboxes_ && oracle_.since(Rules::k8) && chance(80)) {
+    c.signal_id = ++serial_;
+    messages_.emplace_back(oracle_.real, c);
+  }
   return c;
 }
 

@@ -381,7 +381,7 @@ class Oracle {
   // oracle_workflows.cc
   void suspend(TaskId id, const Operation& op);
   TaskState follow_wait(TaskId id);
-  Status signal(TaskId id, const Signal& sent);
+  Status signal(TaskId id, const Signal& sent, std::uint64_t request);
   void lose_steps(TaskId id);
   void let_children_go(TaskId parent);
   void replace_by(TaskId id);

@@ -75,7 +75,7 @@ Status Oracle::act(TaskId id, const ActOn& c) {
       return {};
     case TaskAction::kSignal:
       if (!since(Rules::k7)) break;
-      return signal(id, c.signal);
+      return signal(id, c.signal, c.signal_id);
     case TaskAction::kMessage:
       if (!since(Rules::k8)) break;
       return message(id, c.message);

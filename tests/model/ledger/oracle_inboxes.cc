@@ -28,7 +28,8 @@ void Oracle::save_piece(TaskId id, const Operation& save) {
   });
   for (const std::string& name : options.forget_signals) {
     task.signals.erase(name);
-    task.signal_arrivals.erase(name);
+    if (task.signal_arrivals.erase(name) > 0)
+      task.forgotten_requests.insert(task.signal_requests.at(name));
   }
   if (options.children_read) let_children_go(id);
   if (!options.cancel_children || has(Mistake::kCancelSparesChildren)) return;
@@ -79,8 +80,10 @@ Status Oracle::message(TaskId id, const TaskMessage& sent) {
     if (sent.starts && !has(Mistake::kEndedTaskKeepsKey)) free_key(id);
     return conflict();
   }
-  const bool is_full = task.inbox.size() == 256 ||
-                       task.inbox_bytes() + sent.name.size() + sent.value.size() > 256 * 1024UL;
+  const std::size_t most =
+      std::ranges::contains(task.inbox, sent.name, &baton::Arrival::name) ? 256 : 512;
+  const bool is_full = task.inbox.size() >= most ||
+                       task.inbox_bytes() + sent.name.size() + sent.value.size() > most * 1024;
   if (is_full && !has(Mistake::kEndlessInbox)) return {ErrorCode::kRetryLater, ""};
   baton::Arrival& arrival = task.inbox.emplace_back(count_news(id, sent.name));
   arrival.value = sent.value;

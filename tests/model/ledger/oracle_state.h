@@ -114,6 +114,8 @@ struct OracleTask {
   std::vector<Arrival> inbox;
   std::map<std::string, Arrival> signal_arrivals;  // of the signals from level 8 on
   std::set<std::string> message_ids;
+  std::map<std::string, std::uint64_t> signal_requests;  // the id of each signal's request
+  std::set<std::uint64_t> forgotten_requests;
   std::uint64_t news = 0;
   std::uint64_t last_start = 0;  // the number of the newest message with `starts`
   std::int64_t ahead = 0;        // of its clock, beyond real time

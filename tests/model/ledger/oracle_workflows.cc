@@ -41,10 +41,11 @@ TaskState Oracle::follow_wait(TaskId id) {
 }
 
 // The model never reaches the cluster's bound.
-Status Oracle::signal(TaskId id, const Signal& sent) {
+Status Oracle::signal(TaskId id, const Signal& sent, std::uint64_t request) {
   OracleTask& task = tasks[id];
   if (sent.value.size() > 1024) return {ErrorCode::kTooLarge, ""};
   if (sent.name.empty() || sent.value.empty()) return {ErrorCode::kInvalidArgument, ""};
+  if (request != 0 && task.forgotten_requests.contains(request)) return {};
   if (!task.may_run_again() || task.acked) return conflict();
   if (task.signals.contains(sent.name)) {
     if (has(Mistake::kLastSignalWins)) task.signals[sent.name] = sent.value;
@@ -53,7 +54,10 @@ Status Oracle::signal(TaskId id, const Signal& sent) {
   if (task.signals.size() == 32) return {ErrorCode::kTooLarge, ""};
   task.signals[sent.name] = sent.value;
   workflows.insert(id);
-  if (since(Rules::k8)) task.signal_arrivals[sent.name] = count_news(id, sent.name);
+  if (since(Rules::k8)) {
+    task.signal_arrivals[sent.name] = count_news(id, sent.name);
+    task.signal_requests[sent.name] = request;
+  }
   wake_by_news(id, Cause::kSignal);
   if (task.waits() && task.wait && !task.wait->news && task.wait->signal == sent.name)
     unblock(id, Cause::kSignalled);

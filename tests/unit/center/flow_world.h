@@ -54,8 +54,10 @@ struct FlowWorld : LedgerDriver {
     REQUIRE(try_to(OperationKind::kSuspend, grant, op, 8) == ErrorCode::kOk);
     return state(grant.task);
   }
-  ErrorCode signal(TaskId task, const std::string& name, const std::string& value = "true") {
+  ErrorCode signal(TaskId task, const std::string& name, const std::string& value = "true",
+                   std::uint64_t id = 0) {
     ActOn command{TaskAction::kSignal, {task}, ""};
+    command.signal_id = id;
     command.signal = {name, value};
     return ask<ActOutcome>({}, command).items.at(0).status.code();
   }

@@ -66,6 +66,20 @@ TEST_CASE_METHOD(InboxWorld, "an inbox holds 256 messages and 256 KiB") {
   CHECK(send(room) == ErrorCode::kOk);
 }
 
+TEST_CASE_METHOD(InboxWorld, "a full inbox takes the first message of other names, up to a limit") {
+  const auto [room, bytes] = GENERATE(table<int, std::size_t>({{256, 1}, {64, 4090}}));
+  const TaskId task = add(m);
+  int id = 0;
+  const auto send = [&](const std::string& name) {
+    return message(task, {name, std::string(bytes, '1'), std::to_string(++id)});
+  };
+  for (int i = 0; i < room; ++i) REQUIRE(send("flood") == ErrorCode::kOk);
+  CHECK(send("flood") == ErrorCode::kRetryLater);
+  for (int i = 0; i < room; ++i) REQUIRE(send(std::to_string(i)) == ErrorCode::kOk);
+  CHECK(send("0") == ErrorCode::kRetryLater);
+  CHECK(send("other") == ErrorCode::kRetryLater);
+}
+
 TEST_CASE_METHOD(InboxWorld, "a dead task keeps its messages, and a finished one their names") {
   const TaskId task = add(m);
   act(TaskAction::kKill, task);
@@ -182,6 +196,32 @@ TEST_CASE_METHOD(InboxWorld,
   save(grant, {.workflow = WorkflowOptions{.keep = 0, .forget_signals = {"paid"}}});
   CHECK_FALSE(is_ignored("2"));
   CHECK(workflow(grant.task).signals.at(0).number == 2);
+}
+
+TEST_CASE_METHOD(InboxWorld, "a repeated request does not bring a forgotten signal back") {
+  const Grant grant = run();
+  signal(grant.task, "renew", "true", 7);
+  save(grant, {.workflow = WorkflowOptions{.keep = 0, .forget_signals = {"renew"}}});
+  restart();
+  CHECK(signal(grant.task, "renew", "true", 7) == ErrorCode::kOk);
+  CHECK(workflow(grant.task).signals.empty());
+  signal(grant.task, "renew", "true", 8);
+  CHECK(workflow(grant.task).signals.size() == 1);
+}
+
+TEST_CASE_METHOD(InboxWorld, "the unread messages of all tasks may have 256 MiB") {
+  const std::string value(4095, '1');
+  TaskId task;
+  int sent = 0;
+  ErrorCode code = ErrorCode::kOk;
+  for (; code == ErrorCode::kOk; ++sent) {
+    if (sent % 64 == 0) task = add(m);
+    code = message(task, {"m", value, std::to_string(sent)});
+  }
+  CHECK(code == ErrorCode::kRetryLater);
+  CHECK(sent - 1 == (256 << 20) / (4096 + 100));
+  act(TaskAction::kCancel, task);
+  CHECK(message(add(m), {"m", value, "again"}) == ErrorCode::kOk);
 }
 
 TEST_CASE_METHOD(InboxWorld, "only a child in its parent's queue can be over the limit") {

@@ -228,7 +228,8 @@ Command RandomCommands::without_user(int kind) {
                    token(),
                    "",
                    {name(), "true"},
-                   {name(), "null", name(), true}};
+                   {name(), "null", name(), true},
+                   number(1000)};
     case 21:
       return Purge{name()};
     case 22:

@@ -60,7 +60,8 @@ export class WorkflowStore {
 
   message({ name, json, starts }: Message): void {
     const bytes = this.#inbox.reduce((sum, kept) => sum + Buffer.byteLength(kept.json), Buffer.byteLength(json));
-    if (this.#inbox.length === INBOX_MESSAGES_MAX || bytes > INBOX_BYTES_MAX) {
+    const factor = this.#inbox.some((kept) => kept.name === name) ? 1 : 2;
+    if (this.#inbox.length >= factor * INBOX_MESSAGES_MAX || bytes > factor * INBOX_BYTES_MAX) {
       throw new BatonError("retry_later", `the task's inbox is full: it holds ${INBOX_MESSAGES_MAX} messages or 256 KiB`, true);
     }
     this.#inbox.push({ name, json, number: ++this.news, clock: this.#clock, ...(starts && { starts }) });

@@ -1,4 +1,5 @@
 // What an app needs of Baton, and how it gets that over REST. `app.testing()` puts another broker in its place.
+import { randomUUID } from "node:crypto";
 import { Cluster } from "../transport/cluster.js";
 import type { Settings } from "../transport/settings.js";
 import { Turns } from "../transport/turns.js";
@@ -97,7 +98,7 @@ export class RestBroker implements Broker {
 
   async signal(id: string, name: string, body: string): Promise<boolean> {
     const path = `/tasks/${segment(id)}/signals/${segment(name)}`;
-    return !(await this.cluster.ask<{ ignored?: boolean }>({ method: "POST", path, body })).ignored;
+    return !(await this.cluster.ask<{ ignored?: boolean }>({ method: "POST", path, body, key: randomUUID() })).ignored;
   }
 
   async message(taskId: string, { id, name, json, starts }: Message): Promise<void> {

@@ -28,6 +28,8 @@ export interface Request {
   wait?: number;
   /** Sent as `Baton-From-Handler`. */
   fromHandler?: boolean;
+  /** Sent as `Idempotency-Key`. */
+  key?: string;
   /** The answer is bytes, and not a JSON object. */
   binary?: boolean;
 }
@@ -97,10 +99,10 @@ export class Connection {
   }
 
   /** Fails after `patience` seconds of silence. Only a connection with an open request keeps the process alive. */
-  exchange({ method, path, body = "", wait, fromHandler }: Request, patience: number): Promise<Response> {
+  exchange({ method, path, body = "", wait, fromHandler, key }: Request, patience: number): Promise<Response> {
     const bytes = Buffer.byteLength(body);
     const optional = `${wait ? `Prefer: wait=${wait}\r\n` : ""}${fromHandler ? "Baton-From-Handler: 1\r\n" : ""}`;
-    const headers = `${this.#headers}${optional}Content-Length: ${bytes}\r\n`;
+    const headers = `${this.#headers}${optional}${key ? `Idempotency-Key: ${key}\r\n` : ""}Content-Length: ${bytes}\r\n`;
     this.#silence = 0;
     this.#patience = patience + bytes / UPLOAD_BYTES_PER_SECOND_MIN;
     this.#socket.ref().write(`${method} ${this.#prefix}${path} HTTP/1.1\r\n${headers}\r\n${body}`);

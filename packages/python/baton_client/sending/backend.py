@@ -158,7 +158,8 @@ class Backend:
 
     async def signal(self, waiter: Waiter, task_id: str, name: str, value: object) -> bool:
         """Returns False if the signal has another value already."""
-        return not (await self.cluster.request(waiter, "POST", f"/tasks/{task_id}/signals/{quote(name, safe='')}", value)).get("ignored")
+        path = f"/tasks/{task_id}/signals/{quote(name, safe='')}"
+        return not (await self.cluster.request(waiter, "POST", path, value, key=os.urandom(16).hex())).get("ignored")
 
     async def message(self, waiter: Waiter, task_id: str, name: str, value: bytes, message_id: str, starts: bool = False) -> None:
         """With `starts`, a task that will not read the message refuses it and gives up its key."""

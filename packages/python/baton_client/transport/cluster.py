@@ -193,14 +193,15 @@ class Cluster:
         return Unreachable(f"{failure}. Check BATON_URL and BATON_TLS_DIR", retryable=False, cause="wrong_address")
 
     async def request(self, waiter: Waiter, method: str, path: str, body: object = None, *, repeatable: bool = True,
-                      adds: bool = False, wait: int = 0, deadline: float = math.inf) -> Object:
+                      adds: bool = False, wait: int = 0, deadline: float = math.inf, key: str = "") -> Object:
         """Tries until there is an answer. The manager may hold that back for `wait` seconds.
 
-        `adds` says that the caller cannot repeat the request safely, and so must be told if a try may have had its effect.
+        `adds` says that the caller cannot repeat the request safely, and so must be told if a try may have had its effect. By `key`,
+        the cluster recognizes the tries as one request.
         """
         data, is_uncertain = b"" if body is None else body if isinstance(body, bytes) else encode(body), False
         async with waiter.turn(min(self.timeout, deadline - monotonic()), long=wait > 0) as long:
-            headers = f"Prefer: wait={wait}\r\n" if long else ""
+            headers = (f"Prefer: wait={wait}\r\n" if long else "") + (key and f"Idempotency-Key: {key}\r\n")
             await self.spread(waiter)
             tries = Tries(self, waiter, deadline)
             while True:
