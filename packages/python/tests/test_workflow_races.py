@@ -285,7 +285,8 @@ def test_the_journal_says_that_a_loser_is_abandoned(rig):
     assert [record["is"] for record in rig.records(rig.run(handler)) if record["name"] == "limit"] == ["begun", "abandoned"]
 
 
-def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig):
+@pytest.mark.parametrize("is_alone", [True, False])
+def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig, is_alone):
     @rig.app.task
     def remind():
         rig.seen.append("reminded")
@@ -298,7 +299,23 @@ def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig):
         limit.cancel()
 
     async def handler(job):
-        await asyncio.gather(branch(job))
+        await asyncio.gather(branch(job), *([] if is_alone else [job.sleep_async("beside", "1h")]))
 
     rig.run(handler).wait()
     assert rig.seen == []
+
+
+def test_a_finally_block_sends_at_a_restart(rig):
+    @rig.app.task
+    def report(month):
+        rig.seen.append(month)
+
+    def handler(job, month=1):
+        try:
+            if month < 3:
+                job.restart(month=month + 1)
+        finally:
+            report.send(month)
+
+    rig.run(handler).wait()
+    assert sorted(rig.seen) == [1, 2, 3]

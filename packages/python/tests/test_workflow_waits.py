@@ -151,6 +151,21 @@ def test_a_restart_drops_steps_and_read_signals_and_keeps_the_rest(rig):
     assert [record["name"] for record in rig.records(run, "done")] == ["bill", "read", "unread", "m"]
 
 
+def test_a_restart_keeps_a_cancel_request_that_the_handler_has_not_met(rig):
+    def handler(job, month=1):
+        if month == 1:
+            job.restart(month=2)
+        try:
+            job.sleep("nap", "1h")
+        except CancelRequested:
+            rig.seen.append(month)
+
+    run = rig.send(handler)
+    run.request_cancel()
+    rig.recorder.drain()
+    assert (run.status(), rig.seen) == ("CANCELLED", [2])
+
+
 def test_a_restart_waits_for_the_children_and_gives_the_next_ones_other_uids(rig):
     def handler(job, again=True):
         job.spawn(child.call())

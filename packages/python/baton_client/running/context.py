@@ -21,6 +21,7 @@ class Reporter(Protocol):
 
 
 class Context:
+    is_telling = False  # The hooks for the last failure are running, which may spawn although the steps are over.
     replays_each_step = False  # A test sets it, so that a workflow is handed over after each saved outcome of a step.
 
     def __init__(self, claim: Claim, reporter: Reporter, sender: Sender, keeps_log: bool) -> None:

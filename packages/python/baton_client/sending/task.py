@@ -17,6 +17,7 @@ from ..transport.cluster import pause_after
 from ..transport.waiting import ASYNC, BLOCKING, Waiter, block
 from ..values import Duration, Object, encode, seconds, seconds_left, timestamp
 from .call import Call, Parent, R
+from .handler_sends import check_may_send
 from .message import Message
 from .parameters import Parameters
 from .run import Run
@@ -190,6 +191,7 @@ class Task(Generic[P, R]):
         if not isinstance(start, Call) or start.options.get("tx") is not None:
             raise invalid(f"start must be a call without tx, such as {self.name}.call(...)")
         start = start.copy({"key": key}, requestId=key)
+        check_may_send()
         start.payload = _sorted(start.payload)
         deadline, failures, unknown = monotonic() + self._sender.backend.cluster.timeout, 0, None
         while True:

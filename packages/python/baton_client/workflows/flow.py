@@ -81,7 +81,7 @@ def describe(error: BaseException) -> Object:
     return {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "fields": kept}
 
 
-def _current_branch() -> object:
+def current_branch() -> object:
     with suppress(RuntimeError):
         return asyncio.current_task()
     return threading.current_thread()
@@ -192,7 +192,7 @@ class Flow(ABC):
         return unique
 
     def _check_branch(self, name: str, kind: str, advice: str) -> None:
-        if self._branches.setdefault(name, _current_branch()) is not _current_branch():
+        if self._branches.setdefault(name, current_branch()) is not current_branch():
             self.stop(GiveUp(f"parallel branches repeat the {kind} {name!r}, so a replay could swap their results: {advice}"))
 
     def _check_in_time(self, name: str) -> None:

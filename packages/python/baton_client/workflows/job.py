@@ -309,7 +309,6 @@ class Application(Protocol):
 class Execution(Context):
     """Runs a handler once, and tells the application if that fails. An `app.task` gets a flow only if it uses steps."""
     flow: Flow | None = None
-    is_telling = False  # The hooks for the last failure are running, which may spawn although the steps are over.
     passed_on: tuple[type[BaseException], ...] = (KeyboardInterrupt, asyncio.CancelledError)  # These end the test that runs the task.
 
     def __init__(self, claim: Claim, reporter: Reporter, app: Application) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import sys
 from collections.abc import Callable, Coroutine, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, NoReturn
 
@@ -20,7 +21,7 @@ from .agenda import Agenda
 from .calls import Caller, GatherCall, OpenCall, StepCall, WaitCall
 from .children import child_failed, postponed
 from .driver import Driver
-from .flow import Flow, Pause, has_left_wait_for, short_text
+from .flow import Flow, Pause, current_branch, has_left_wait_for, short_text
 from .history import Entry
 from .inbox import Arrival, Inbox
 from .step_run import StepRun
@@ -79,11 +80,16 @@ class Workflow(Flow):
         self.has_saved = bool(self._entries)
         self._raised: dict[str, BaseException] = {}  # The failures that the handler has seen.
         self._seen = [0, 0]  # At the last set_state(): the position of the last outcome, and the number of calls since it.
+        self._own_branch = current_branch()
         if sends := handler_sends.get():
             sends.check = self._check_send
 
     def _check_send(self) -> None:
-        if self.verdict and not self.is_finished:
+        """A `finally` block may still send, and so may the code that ends the attempt, with its hooks."""
+        is_unwinding = not isinstance(sys.exception(), Exception | None)
+        is_ending = self.is_finished and (self.context.is_telling or current_branch() is self._own_branch)
+        if self.verdict and not (is_unwinding or is_ending):
+            _silence(current_branch())
             raise Suspended
 
     def step(self, waiter: Waiter, name: str, function: Callable[..., Any], options: Object | None = None) -> Coroutine[Any, Any, Any]:
@@ -161,8 +167,8 @@ class Workflow(Flow):
                 raise Suspended
         except BaseException as error:
             self._driver.leave(caller)
-            if caller.task and isinstance(error, Suspended):  # asyncio would log it for each task that nobody awaits any more.
-                caller.task.add_done_callback(lambda task: task.cancelled() or isinstance(task.exception(), Suspended))
+            if isinstance(error, Suspended):
+                _silence(caller.task)
             raise
         entry = self._entries[call.name]
         if _outcome(entry)["is"] == "cancelled":
@@ -269,6 +275,12 @@ class Workflow(Flow):
             warning = f"ends with {len(unread)} unread messages: {', '.join(map(repr, dict.fromkeys(unread)))}"
             self.context.log(f"[baton: the workflow {warning}]")
             self.context.log_error(logging.WARNING, warning)
+
+
+def _silence(branch: object) -> None:
+    """asyncio would log the Suspended of each task that nobody awaits any more."""
+    if isinstance(branch, asyncio.Task):
+        branch.add_done_callback(lambda task: task.cancelled() or isinstance(task.exception(), Suspended))
 
 
 def _outcome(entry: Entry) -> Object:
