@@ -136,10 +136,11 @@ inBothWorlds("a race in a workflow", (it) => {
 
   it("between async functions survives suspensions, and leaves other races alone", async ({ resultOf }) => {
     const after = async (job, name, pause) => (await job.sleep(name, pause)) ?? name;
-    const foreign = () => sleep(1).then(() => Promise.race([sleep(1), sleep(50)]));
+    const foreign = () => Promise.race([sleep(30), sleep(50)]);
     const handler = async (job) => {
       await Promise.all([job.step("beside", () => sleep(100)), foreign()]);
-      return Promise.race([after(job, "late", "1h"), after(job, "soon", 0.2)]);
+      const soon = after(job, "soon", 0.2);
+      return Promise.race([after(job, "late", "1h"), soon, soon.then(String)]);
     };
     assert.equal(await resultOf(handler), "soon");
   });
@@ -147,12 +148,13 @@ inBothWorlds("a race in a workflow", (it) => {
   it("against anything else is refused by name", async ({ app, queue, resultOf }) => {
     const child = app.task("child", { queue }, () => 1);
     const late = (job) => sleep(20).then(() => job.step("late", Date.now));
+    const work = async (job) => job.step("slow", () => sleep(300));
     for (const [handler, reason] of [
       [(job) => Promise.race([job.step("slow", () => sleep(300)), sleep(100)]), /'slow' is raced against something that is no step/],
       [(job) => Promise.race([job.wait("go"), sleep(60_000, 0, { ref: false })]), /'go' is raced against/],
       [(job) => Promise.race([job.step("slow", () => sleep(300)), late(job)]), /'slow' is raced against/],
-      [(job) => Promise.race([(async () => job.step("slow", () => sleep(300)))(), sleep(100)]), /'slow' is raced against/],
-      [(job) => Promise.race([(async () => job.wait("go"))(), sleep(60_000, 0, { ref: false })]), /'go' is raced against/],
+      [(job) => Promise.race([work(job), sleep(100)]).then(() => job.step("next", Date.now)), /'slow' is raced against/],
+      [(job) => Promise.race([sleep(1, job).then(work), sleep(100)]).then(() => job.step("next", Date.now)), /'slow' is raced against/],
       [(job) => Promise.race([job.gather("all", [child.call()]), job.step("a", Date.now)]), /'all' has lost a race against 'a'/],
       [
         (job) => Promise.race([(async () => job.receive("m"))(), job.sleep("nap", 0)]).then(() => job.receive("m")),

@@ -123,6 +123,13 @@ inBothWorlds("the waits of a workflow", (it) => {
     assert.deepEqual(seen, ["child"]);
   });
 
+  it("a restart keeps a cancel request that the handler has not met", async ({ start, result, seen }) => {
+    const run = await start((job, { month }) => (month ? job.sleep("nap", "1h").catch(() => seen.push(month)) : job.restart({ month: 2 })));
+    await run.requestCancel();
+    await assert.rejects(result(run), { code: "task_cancelled" });
+    assert.deepEqual(seen, [2]);
+  });
+
   it("a restart keeps messages, unread signals and the state, and changes the keys", async ({ start, result, seen }) => {
     const run = await start(async (job, { round = 0 }) => {
       const values = [await job.receive("item"), await job.wait("read", { timeout: 0 }), round > 0 && (await job.wait("unread"))];

@@ -1,8 +1,7 @@
 // Tells whether a handler awaits one of its calls, and whether a call has lost a race.
 //
 // A call returns a subclass of Promise, for which even `await` calls `then`. But `Promise.race` and `Promise.any` tell their members
-// nothing, so both are wrapped. The wrappers differ from the originals only for a list with a call in it, or one that is made right
-// after a call, since an async function in the list may have made that call.
+// nothing, so both are wrapped. The wrappers differ from the originals only inside a workflow.
 // Nothing tells which calls an async function or a `Promise.all` awaits, so such a member goes on after it has lost.
 import { currentContext } from "../running/context.js";
 
@@ -11,12 +10,12 @@ export interface Observer<Subject> {
   awaited(subject: Subject): void;
   raced(race: Race<Subject>): void;
   decided(race: Race<Subject>): void;
+  /** A race has ended that has no call among its members. They may be async functions that have made calls. */
+  decidedWithoutCalls(): void;
 }
 
 export interface Race<Subject> {
   readonly subjects: Subject[];
-  /** A message names the race by this call. */
-  readonly first: Subject;
   /** A rejection decides a `Promise.race`, but not a `Promise.any`. */
   readonly endsAtFailure: boolean;
   /** How many of its other members are pending. Such a member is an async function, or something foreign such as a timer. */
@@ -30,10 +29,6 @@ export class Interest {
 
   get isUsed(): boolean {
     return this.#branches.length > 0;
-  }
-
-  get uses(): number {
-    return this.#branches.length;
   }
 
   /** A promise that nobody has used yet is wanted too. */
@@ -76,36 +71,19 @@ class Watched<Value> extends Promise<Value> {
 const thenUnseen = (promise: Promise<unknown>, ...reactions: (undefined | (() => void))[]): Promise<unknown> =>
   Reflect.apply(Promise.prototype.then, promise, reactions);
 
-function watched<Value, Subject>(source: Promise<Value>, watch: Watch<Subject>): Promise<Value> {
+export function watched<Value, Subject>(source: Promise<Value>, watch: Watch<Subject>): Promise<Value> {
   const promise = Object.assign(new Watched<Value>((resolve, reject) => source.then(resolve, reject)), { watch });
   void thenUnseen(promise, undefined, () => {}); // A rejection that nobody awaits would end the process.
   return promise;
 }
 
-/** The call that the running code has made last. It is forgotten when that code awaits. */
-let latest: { context: unknown; watch: Watch<unknown> } | undefined;
-
-export function watchedCall<Subject>(source: Promise<unknown>, watch: Watch<Subject>): Promise<unknown> {
-  if (!latest) {
-    void Promise.resolve().then(() => {
-      latest = undefined;
-    });
-  }
-  latest = { context: currentContext(), watch };
-  return watched(source, watch);
-}
-
 type Combinator = (this: unknown, members: Iterable<unknown>) => Promise<unknown>;
 
-function watchRace(
-  list: unknown[],
-  { observer, subjects: [first] }: Watch<unknown>,
-  endsAtFailure: boolean,
-  combine: (members: unknown[]) => Promise<unknown>,
-): Promise<unknown> {
+function watchRace(list: unknown[], endsAtFailure: boolean, combine: (members: unknown[]) => Promise<unknown>): Promise<unknown> {
   const interest = new Interest();
   const watches = list.flatMap((member) => (member instanceof Watched ? [member.use(interest)] : []));
-  const race = { subjects: watches.flatMap(({ subjects }) => subjects), first, endsAtFailure, others: list.length - watches.length };
+  const { observer } = watches[0] as Watch<unknown>;
+  const race = { subjects: watches.flatMap(({ subjects }) => subjects), endsAtFailure, others: list.length - watches.length };
   const members = list.map((member) => (member instanceof Watched ? thenUnseen(member) : Promise.resolve(member)));
   const leave = () => void race.others--;
   for (const [index, member] of members.entries()) if (!(list[index] instanceof Watched)) member.then(leave, leave);
@@ -118,19 +96,23 @@ function watchRace(
   return watched(outcome, { observer, subjects: race.subjects, interest });
 }
 
+const observers = new WeakMap<object, Observer<unknown>>();
 let isWatching = false;
 
-export function watchRaces(): void {
+/** Call it in the context of the workflow's handler. */
+export function watchRaces<Subject>(observer: Observer<Subject>): void {
+  observers.set(currentContext() as object, observer);
   if (isWatching) return;
   isWatching = true;
   for (const name of ["race", "any"] as const) {
     const original = Promise[name] as Combinator;
     const wrapper: Combinator = function (members) {
-      if (!currentContext() || !(Symbol.iterator in Object(members))) return original.call(this, members);
+      const current = observers.get(currentContext() as object);
+      if (!current || !(Symbol.iterator in Object(members))) return original.call(this, members);
       const list = [...members];
       const combine = (given: unknown[]) => original.call(this, given);
-      const watch = list.find((member) => member instanceof Watched)?.watch ?? (latest?.context === currentContext() && latest?.watch);
-      return watch ? watchRace(list, watch, name === "race", combine) : combine(list);
+      if (list.some((member) => member instanceof Watched)) return watchRace(list, name === "race", combine);
+      return combine(list).finally(() => current.decidedWithoutCalls());
     };
     Reflect.set(Promise, name, wrapper);
   }

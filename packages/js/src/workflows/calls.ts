@@ -8,7 +8,7 @@ import { CancelRequested, ChildFailed, GiveUp, type Raised, StepFailed, WaitTime
 import { Heap } from "../values/heap.js";
 import type { Kind } from "../values/journal.js";
 import { nextTurn } from "../values/timers.js";
-import { Interest, type Observer, type Race, watchedCall, watchRaces } from "./awaiting.js";
+import { Interest, type Observer, type Race, watched } from "./awaiting.js";
 import type { Gather } from "./children.js";
 import type { Entry, History, SavedOutcome } from "./history.js";
 import type { Wanted } from "./inbox.js";
@@ -68,11 +68,12 @@ export class Calls implements Observer<Called> {
   /** The gathers that have lost a race in this turn. */
   #losers: Called[] = [];
   #last: Called | undefined;
+  /** A call that was awaited when a timer or other I/O decided a race, since the last delivery. */
+  #overtaken: Called | undefined;
 
   constructor(history: History, listener: { wake(): void; refuse(error: GiveUp): void }) {
     this.#history = history;
     this.#listener = listener;
-    watchRaces();
   }
 
   entryOf({ name }: Called): Entry | undefined {
@@ -90,6 +91,7 @@ export class Calls implements Observer<Called> {
     checkKind(name, this.#history.entries.get(name)?.kind, work.kind);
     const mixed = !this.turn && [...this.#races].find(({ others }) => others > 0);
     if (mixed) throw foreignRace(mixed);
+    if (this.#overtaken) throw foreignRace({ subjects: [this.#overtaken] });
     let settle: Called["settle"] = () => {};
     const promise = new Promise((resolve, reject) => {
       settle = (error, value) => (error ? reject(error) : resolve(value));
@@ -99,7 +101,7 @@ export class Calls implements Observer<Called> {
     this.open.set(name, call);
     this.calledAt.set(name, call.calledAt);
     this.beginTurn();
-    return watchedCall(promise, { observer: this, subjects: [call], interest: call.interest });
+    return watched(promise, { observer: this, subjects: [call], interest: call.interest });
   }
 
   /** Must follow each save of an outcome. */
@@ -139,6 +141,7 @@ export class Calls implements Observer<Called> {
     this.open.delete(call.name);
     this.deliveries++;
     this.#last = call;
+    this.#overtaken = undefined;
     this.beginTurn();
     call.settle(error, error ? undefined : resultOf(call, entry));
   }
@@ -168,18 +171,19 @@ export class Calls implements Observer<Called> {
   decided(race: Race<Called>): void {
     this.#races.delete(race);
     const losers = race.subjects.filter(({ name }) => this.open.has(name));
-    const hasLosers = losers.length > 0 || (race.others > 0 && [...this.open.values()].some(isAwaited));
-    if (!this.turn && hasLosers) this.#listener.refuse(foreignRace(race));
+    if (!this.turn && losers.length > 0) this.#listener.refuse(foreignRace(race));
     this.#losers.push(...losers.filter(isGather));
+  }
+
+  /** Libraries make such races too, so only a call that follows from one is refused. */
+  decidedWithoutCalls(): void {
+    if (!this.turn && !this.names.current) this.#overtaken = [...this.open.values()].find(isAwaited);
   }
 
   /** Throws GiveUp if a race has a member that no call can settle. A suspension would drop that member, so it could never win. */
   checkSuspension(): void {
     const awaited = [...this.open.values()].filter(isAwaited);
-    for (const race of this.#races) {
-      const awaits = awaited.reduce((sum, call) => sum + (race.subjects.includes(call) ? 0 : call.interest.uses), 0);
-      if (race.others > awaits) throw foreignRace(race);
-    }
+    for (const race of this.#races) if (race.others > 0 && awaited.every((call) => race.subjects.includes(call))) throw foreignRace(race);
   }
 
   /** Throws GiveUp if the handler has returned without awaiting a wait. */
@@ -211,7 +215,7 @@ export class Calls implements Observer<Called> {
   }
 }
 
-function foreignRace({ first }: Race<Called | undefined>): GiveUp {
+function foreignRace({ subjects: [first] }: { subjects: Called[] }): GiveUp {
   const advice = "use the option timeout or race against job.sleep(), and put all other work into steps";
   return new GiveUp(
     `'${first?.name}' is raced against something that is no step or wait, so a replay could have another winner: ${advice}`,

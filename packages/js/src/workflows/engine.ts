@@ -6,6 +6,7 @@ import type { JournalRecord } from "../values/journal.js";
 import type { Ending, Save } from "../values/records.js";
 import { clearTimeout, setTimeout } from "../values/timers.js";
 import { digestOf } from "../values/values.js";
+import { watchRaces } from "./awaiting.js";
 import { type Called, Calls, isAwaited, isGather, isStep, isWait, type StepCall, type WaitCall } from "./calls.js";
 import { endingOfDeath, fatalRecords, resetRecords } from "./deaths.js";
 import { cancelTargets, type Decision, decide, dueOf, listens, type Situation } from "./decisions.js";
@@ -82,6 +83,7 @@ export class Engine implements Situation {
   async run(handler: () => unknown): Promise<Outcome> {
     const resets = resetRecords(this.#store.history, this.inbox.view);
     if (resets.length > 0) await this.#save(resets);
+    watchRaces(this.calls);
     this.calls.beginTurn();
     (async () => handler())().then(
       (value) => this.endHandler({ value }),
