@@ -27,6 +27,7 @@ class Soak:
         self.counts: Counter[str] = Counter()
         self._numbers = itertools.count(len(cluster.managers) + 1)
         self._began = time.monotonic()
+        self._replaced: list[Daemon] = []  # Each keeps its port from the restored clusters, since clients still try it.
 
     def run(self, minutes: float) -> None:
         replacements = max(MACHINES, int(minutes / MINUTES_PER_REPLACEMENT))
@@ -85,6 +86,7 @@ class Soak:
 
     def _oldest_machine(self) -> tuple[Daemon, Center | None]:
         manager = self.cluster.managers[0]
+        self._replaced.append(manager)
         return manager, next((center for center in self.cluster.centers if center.name[1:] == manager.name[1:]), None)
 
     def _add_manager(self, address: str | None = None) -> Daemon:
