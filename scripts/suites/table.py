@@ -169,7 +169,7 @@ REAL_DAEMONS = [
     integration("outbox", 3, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES, OLD_RELEASES),
     integration("amqp/protocol", 4, "AMQP with pika and Celery, at Baton and at RabbitMQ.",
                 "amqp -amqp/clients -amqp/current_celery", "gateway client", RABBITMQ),
-    integration("packages/system", 10, "Both client packages on this machine's runtimes.",
+    integration("packages/system", 12, "Both client packages on this machine's runtimes.",
                 "packages", "packages gateway", RUNTIMES, packages="lint"),
     integration("manual/applications", 6, "The README and the guides for programmers, typed as printed.",
                 "manual -manual/cluster -manual/deploy -manual/upgrading", MANUAL, RABBITMQ, packages="archive package"),
@@ -199,9 +199,9 @@ OTHER_CLIENTS = [
                 "frameworks/js", "packages/js docs/guides/frameworks.md tests/integration/frameworks"),
     integration("shop", 2, "The example application, from its one command and as a copy.", "shop", "examples packages",
                 packages="wheel", options="-n0"),
-    integration("packages/oldest", 10, "Both client packages on the oldest Python and Node.js.",
+    integration("packages/oldest", 12, "Both client packages on the oldest Python and Node.js.",
                 "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/oldest-node/bin:$PATH {PYTHON}"),
-    integration("packages/newest", 10, "Both client packages on the newest Python and Node.js.",
+    integration("packages/newest", 12, "Both client packages on the newest Python and Node.js.",
                 "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/newest-runtimes/bin:$PATH python3"),
 ]
 

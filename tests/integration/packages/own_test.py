@@ -13,6 +13,7 @@ from tests.integration.packages.user_project import copy_sources, run_in
 
 pytestmark = pytest.mark.timeout(900)
 TABLES = ("tests/support/typed_values.json", "tests/support/strict_cases.json")  # The packages' tests read these.
+WORKER_TESTS = [f"tests/test_{name}.py" for name in ("deaths", "failures", "operating", "stopping", "worker")]  # They take the longest.
 
 
 @pytest.fixture
@@ -34,8 +35,9 @@ def check_passes(said: str, count: str) -> None:
     assert re.search(count, said), f"tests are missing:\n{said}"
 
 
-def test_the_python_package_passes_its_tests(packages):
-    check_passes(run_in(packages / "python", sys.executable, "-m", "pytest", "--capture=no"), r"= \d+ passed(?!.*skipped)")
+@pytest.mark.parametrize("files", [WORKER_TESTS, [f"--ignore={file}" for file in WORKER_TESTS]], ids=["workers", "others"])
+def test_the_python_package_passes_its_tests(packages, files):
+    check_passes(run_in(packages / "python", sys.executable, "-m", "pytest", "--capture=no", *files), r"= \d+ passed(?!.*skipped)")
 
 
 def test_the_javascript_package_passes_its_checks_and_tests(packages):
