@@ -64,7 +64,8 @@ def test_show_has_the_running_step_and_the_attempts_of_each(cluster):
 
 def test_a_wait_that_has_lost_a_race_is_not_shown_as_waiting(cluster):
     lost = line(record("limit", "begun", "sleep", until=UNTIL)) + line({"name": "limit", "is": "abandoned"})
-    assert cluster.task(begin(cluster, "lost", HEADER + lost)["taskId"])["steps"] == [{"name": "limit", "kind": "sleep", "status": "abandoned"}]
+    task = begin(cluster, "lost", HEADER + lost)["taskId"]
+    assert cluster.task(task)["steps"] == [{"name": "limit", "kind": "sleep", "status": "abandoned"}]
 
 
 def test_the_table_of_10000_steps_is_short_and_keeps_those_with_trouble(cluster):
