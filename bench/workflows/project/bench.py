@@ -58,7 +58,7 @@ def measure(part: str, seconds: float, slots: int) -> dict[str, object]:
     if part == "signal":
         repeat(time_signal, 1, seconds / 4)
         return {"times": repeat(time_signal, 1, seconds / 2)}
-    repeat(time_workflow, slots, seconds / 2)
+    repeat(time_workflow, slots, slots / 4)  # The worker starts a process for each slot, once there is work for it.
     times = repeat(time_workflow, 1, seconds / 2)
     began = time.monotonic()
     workflows = len(repeat(time_workflow, slots, seconds / 2))
