@@ -136,7 +136,8 @@ void RestoreCheck::read_inbox(TaskId task) {
         if (code == ErrorCode::kUnavailable)
           return void(loop().call_after(1s, [this, task] { read_inbox(task); }));
         open_.erase("workflow " + to_string(task));
-        if (!read.ok() && code != ErrorCode::kNotFound)
+        // A backup from below level 8 has no inbox, which is a fault if anything was confirmed before it.
+        if (!read.ok() && code != ErrorCode::kNotFound && code != ErrorCode::kUnsupportedVersion)
           return fail(task, "has lost a piece: " + read.status().to_string());
         const InboxReading reading = read.ok() ? read.value() : InboxReading{backup_.began};
         const std::string fault = fault_of(reading, old_.inboxes->tasks.at(task));
