@@ -210,22 +210,6 @@ withCluster("the recovery of a workflow", (it) => {
     });
   }
 
-  it(
-    "a handler that waits for a lock which a suspended replay has kept is named in a warning",
-    async ({ start, work, logger }) => {
-      let lock = Promise.resolve();
-      const run = await start((job) => {
-        lock = lock.then(() => job.sleep("nap", 0.5));
-        return lock;
-      });
-      work();
-      await once(logger, "warning");
-      assert.match(logger.warnings[0], new RegExp(`task ${run.id} has awaited something other .* inside the step's function`));
-      await run.cancel();
-    },
-    { worker: { drain: 0 } },
-  );
-
   it("an agent's loop of 200 rounds with 50 kB each is saved and replayed", async ({ resultOf }) => {
     const handler = async (job) => {
       let length = 0;

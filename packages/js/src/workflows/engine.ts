@@ -1,7 +1,7 @@
 // Drives one attempt at an `app.workflow`: carries out one decision at a time, and says how the attempt ends.
 // Only this loop saves and reads, so no two requests overlap. When the attempt ends, the calls that are open never settle.
 import type { Attempt } from "../running/attempt.js";
-import { BatonError, CancelRequested, ClaimLost, GiveUp } from "../values/errors.js";
+import { BatonError, CancelRequested, ClaimLost, GiveUp, TimeoutError } from "../values/errors.js";
 import type { JournalRecord } from "../values/journal.js";
 import type { Ending, Save } from "../values/records.js";
 import { clearTimeout, setTimeout } from "../values/timers.js";
@@ -21,7 +21,8 @@ import type { Store } from "./store.js";
 const IDLE_MS_MAX = 60_000;
 const LEAST_DELAY = 0.001;
 const OUTAGE_PAUSE = 5;
-const STALL_MS = 10_000;
+/** How many seconds a handler may wait for anything but its calls. Test runners end a test after 5 s, so a test is told sooner. */
+const PATIENCE = { worker: 60, test: 3 };
 
 type HandlerEnd = { value: unknown } | { error: unknown } | { restart: object };
 
@@ -165,17 +166,22 @@ export class Engine implements Situation {
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
       this.#wake = resolve;
-      if (until < Infinity) timer = setTimeout(resolve, Math.min(Math.max(Math.ceil(until - this.inbox.clock), 0), IDLE_MS_MAX));
-      else if (!this.isOver && this.runs.isIdle && !this.#attempt.lost) timer = setTimeout(() => this.#warnOfStall(), STALL_MS);
+      const delay = Math.max(Math.ceil(until - this.inbox.clock), 0);
+      const awaitsOther = !this.isOver && this.runs.isIdle && !this.#attempt.lost;
+      if (awaitsOther && delay >= 1000 * this.#patience) timer = setTimeout(() => this.#endStall(), 1000 * this.#patience);
+      else if (until < Infinity) timer = setTimeout(resolve, Math.min(delay, IDLE_MS_MAX));
     });
     clearTimeout(timer);
   }
 
-  #warnOfStall(): void {
-    this.#warn(
-      `has awaited something other than a step or wait for ${STALL_MS / 1000} s. If that is a limiter or lock around a step, ` +
-        "a suspended workflow never gives it back: use it inside the step's function",
-    );
+  get #patience(): number {
+    return PATIENCE[this.#attempt.host.replaysEachStep ? "test" : "worker"];
+  }
+
+  /** A suspension cannot release what the handler holds, because only an error could make it run its `finally` blocks. */
+  #endStall(): void {
+    const advice = "Put slow work into a step. Use a shared limiter or lock inside the step's function, as a suspension never releases it";
+    this.refuse(new TimeoutError(`the handler has awaited something other than a step or wait for ${this.#patience} s. ${advice}`));
   }
 
   #warn(text: string): void {
