@@ -137,6 +137,19 @@ withCluster("the recovery of a workflow", (it) => {
     assert.equal(await result(run), "paid");
   });
 
+  it("a queue that holds uncertain tasks holds one whose worker has crashed in a step", async (world) => {
+    const { app, work, result, request, queue, seen } = world;
+    await request("PATCH", `/queues/${queue}`, { onUncertain: "hold" });
+    const run = await app.workflow("flow", { queue }, (_, job) => job.step("pay", ({ attempt }) => seen.push(attempt))).send();
+    const crash = (job) => job.step("pay", () => process.kill(process.pid, "SIGKILL"));
+    await assert.rejects(workerOf(world, "workflow", crash), { signal: "SIGKILL" });
+    work();
+    await until(async () => (await run.info()).state === "held");
+    assert.deepEqual(seen, []);
+    await request("POST", `/tasks/${run.id}/resume`, {});
+    assert.deepEqual([await result(run), seen], [1, [2]]);
+  });
+
   it("one redrive gives all failed steps fresh attempts and the same keys", async (world) => {
     const { start, result, seen } = world;
     const action = ({ key, attempt }) => assert(seen.push(`${key} ${attempt}`) > 3);

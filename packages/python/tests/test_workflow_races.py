@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from concurrent.futures import ThreadPoolExecutor, as_completed
+from concurrent.futures import FIRST_COMPLETED, ThreadPoolExecutor, as_completed, wait
 
 import pytest
 
@@ -303,6 +303,25 @@ def test_a_branch_sends_nothing_when_a_suspension_ends_its_asyncio_wait(rig, is_
 
     rig.run(handler).wait()
     assert rig.seen == []
+
+
+def test_the_handler_sends_nothing_when_a_suspension_ends_its_wait_for_threads(rig):
+    @rig.app.task
+    def remind():
+        rig.seen.append("reminded")
+
+    def handler(job):
+        with ThreadPoolExecutor(1) as pool:
+            approval = pool.submit(job.wait, "approved")
+            wait([approval], return_when=FIRST_COMPLETED)
+            remind.send()
+            return approval.result()
+
+    run = rig.run(handler)
+    assert rig.seen == []
+    run.signal("approved", "yes")
+    rig.recorder.drain()
+    assert (run.result(), rig.seen) == ("yes", ["reminded"])
 
 
 def test_a_finally_block_sends_at_a_restart(rig):
