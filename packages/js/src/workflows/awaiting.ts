@@ -4,9 +4,13 @@
 // nothing, so both are wrapped. The wrappers differ from the originals only inside a workflow.
 // Nothing tells which calls an async function or a `Promise.all` awaits, so such a member goes on after it has lost.
 import { currentContext } from "../running/context.js";
+import { type Timer, watchTimers } from "./rival-timers.js";
 
 /** Is told what a handler does with the promises of its calls. */
 export interface Observer<Subject> {
+  timerStarted(timer: Timer): void;
+  /** Any race has begun. The returned function is called at its end. */
+  raceStarted(): () => void;
   awaited(subject: Subject): void;
   raced(race: Race<Subject>): void;
   decided(race: Race<Subject>): void;
@@ -104,13 +108,14 @@ export function watchRaces<Subject>(observer: Observer<Subject>): void {
   observers.set(currentContext() as object, observer);
   if (isWatching) return;
   isWatching = true;
+  watchTimers((timer) => observers.get(currentContext() as object)?.timerStarted(timer));
   for (const name of ["race", "any"] as const) {
     const original = Promise[name] as Combinator;
     const wrapper: Combinator = function (members) {
       const current = observers.get(currentContext() as object);
       if (!current || !(Symbol.iterator in Object(members))) return original.call(this, members);
       const list = [...members];
-      const combine = (given: unknown[]) => original.call(this, given);
+      const combine = (given: unknown[]) => original.call(this, given).finally(current.raceStarted());
       if (list.some((member) => member instanceof Watched)) return watchRace(list, name === "race", combine);
       return combine(list).finally(() => current.decidedWithoutCalls());
     };

@@ -13,6 +13,7 @@ import type { Gather } from "./children.js";
 import type { Entry, History, SavedOutcome } from "./history.js";
 import type { Wanted } from "./inbox.js";
 import { Names } from "./names.js";
+import { RivalTimers, type Timer } from "./rival-timers.js";
 import { checkKind, type Step } from "./rules.js";
 import { tolerated } from "./unhandled.js";
 
@@ -48,7 +49,8 @@ export const isAwaited = ({ interest }: Called) => interest.isUsed && interest.i
 export type Seen = { name: string; at: number };
 
 export class Calls implements Observer<Called> {
-  readonly names = new Names(() => this.#isBesideStep());
+  readonly names = new Names(() => this.#has((call) => isStep(call) && isAwaited(call)));
+  readonly timers = new RivalTimers(() => this.#has(({ interest }) => interest.isWanted));
   /** The calls that have not been delivered, by name. */
   readonly open = new Map<string, Called>();
   readonly calledAt = new Map<string, number>();
@@ -164,6 +166,14 @@ export class Calls implements Observer<Called> {
     this.beginTurn();
   }
 
+  timerStarted(timer: Timer): void {
+    if (!this.names.current) this.timers.started(timer);
+  }
+
+  raceStarted(): () => void {
+    return this.names.current ? () => {} : this.timers.raced();
+  }
+
   raced(race: Race<Called>): void {
     this.#races.add(race);
   }
@@ -209,13 +219,13 @@ export class Calls implements Observer<Called> {
     }
   }
 
-  #isBesideStep(): boolean {
-    for (const call of this.open.values()) if (isStep(call) && isAwaited(call)) return true;
+  #has(test: (call: Called) => boolean): boolean {
+    for (const call of this.open.values()) if (test(call)) return true;
     return false;
   }
 }
 
-function foreignRace({ subjects: [first] }: { subjects: Called[] }): GiveUp {
+export function foreignRace({ subjects: [first] }: { subjects: (Called | undefined)[] }): GiveUp {
   const advice = "use the option timeout or race against job.sleep(), and put all other work into steps";
   return new GiveUp(
     `'${first?.name}' is raced against something that is no step or wait, so a replay could have another winner: ${advice}`,

@@ -115,7 +115,7 @@ export function postponed(attempt: Attempt, delay: number, why: string): Postpon
   return new Postpone(delay);
 }
 
-export function warnOfLateStep({ claim, logging }: Attempt, step: string, wait: string): void {
-  const late = `the step '${step}' was reached after the task began to wait for '${wait}'`;
+export function warnOfLateStep({ claim, logging }: Attempt, step: string, wait: string, kind = "step"): void {
+  const late = `the ${kind} '${step}' was reached after the task began to wait for '${wait}'`;
   logging.warn(`task ${claim.taskId}: ${late}, and cannot run until that is over`);
 }

@@ -205,7 +205,7 @@ export class Workflow implements Rules {
     if (this.#attempt.runsHooks) return Promise.reject(invalid(`a hook cannot call '${name}', because the attempt has ended`));
     try {
       const work = describeWork();
-      if (work.kind === "step" && engine.suspendedAt) warnOfLateStep(this.#attempt, name, engine.suspendedAt.name);
+      if (engine.suspendedAt) warnOfLateStep(this.#attempt, name, engine.suspendedAt.name, work.kind === "step" ? "step" : "wait");
       if (this.names.current || !(engine.isOver || engine.suspendedAt)) return engine.calls.add(name, work);
     } catch (error) {
       return this.#refuse(error instanceof GiveUp ? error : new GiveUp(`the call '${name}' is invalid: ${(error as Error).message}`));
