@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { inBothWorlds, newWorld, range, until } from "./worlds.mjs";
 
 function newLock() {
@@ -46,49 +45,46 @@ inBothWorlds("a timer of the language", (it) => {
     return { start, after: (delay) => new Promise((resolve) => start(resolve, delay)), clear: () => timers.forEach(clearTimeout) };
   }
 
-  const limits = {
-    "a race with a long timer": (job, { after }) => Promise.race([approval(job), after(HOUR)]),
-    "a race that begins with the timer": (job, { after }) => Promise.race([after(HOUR), approval(job)]),
-    "a race with a short timer": (job) => Promise.race([(async () => job.wait("approved"))(), sleep(300)]),
-    "a race from which a step follows": (job) =>
-      Promise.race([(async () => job.wait("approved"))(), sleep(300)]).then(() => job.step("escalate", Date.now)),
-    "a race beside another wait": (job, { after }) => Promise.all([Promise.race([job.wait("approved"), after(HOUR)]), job.wait("other")]),
-    "a timeout without a race": (job, { start }) =>
-      new Promise((resolve, reject) => {
-        approval(job).then(resolve, reject);
-        start(reject, HOUR);
-      }),
+  const races = {
+    "against an async function": (job, { after }) => Promise.race([approval(job), after(HOUR)]),
+    "with a deadline from before the first step": async (job, { after }) => {
+      const deadline = after(HOUR);
+      await job.step("first", Date.now);
+      return Promise.race([deadline, approval(job)]);
+    },
+    "beside another wait": (job, { after }) => Promise.all([Promise.race([job.wait("approved"), after(HOUR)]), job.wait("other")]),
   };
-  for (const [name, limit] of Object.entries(limits)) {
-    it(`that a suspension would drop is refused by name: ${name}`, async ({ resultOf }) => {
+  for (const [name, race] of Object.entries(races)) {
+    it(`that a suspension would drop is refused by name in a race ${name}`, async ({ resultOf }) => {
       const timers = newTimers();
-      const result = resultOf((job) => limit(job, timers)).finally(timers.clear);
-      await assert.rejects(result, { reason: /'approved' is raced against something that is no step or wait/ });
+      const result = resultOf((job) => race(job, timers)).finally(timers.clear);
+      await assert.rejects(result, { reason: /a timer of 3600 s .* no effect while the task is suspended at 'approved'/ });
     });
   }
 
+  const nap = async (job) => job.sleep("first", 0.3);
   const others = {
-    "it has lost its race": (job, { after }) => Promise.race([(async () => job.step("quick", Date.now))(), after(HOUR)]),
-    "it was started before the calls": (_, { start }) => start(() => {}, HOUR),
-    "it was started in a step": (job, { after }) => job.step("leaves a timer", () => void Promise.race([after(HOUR)])),
-    "it runs in the background": (job, { start }) => Promise.all([job.sleep("first", 0.1), start(() => {}, HOUR).unref()]),
-    "it limits other work beside a wait": (job, { after }) =>
-      Promise.all([job.sleep("first", 1), Promise.race([sleep(50), after(30_000)])]),
-    "it limits work that nobody awaits": (_, { after }) => void Promise.race([after(HOUR), after(HOUR)]),
+    "it is in no race": [true, (job, { start }) => Promise.all([nap(job), start(() => {}, HOUR)])],
+    "the race has only calls": [true, (job, { start }) => start(() => {}, HOUR) && Promise.race([job.wait("go"), job.sleep("first", 0.3)])],
+    "it was cleared": [false, (job, { start }) => clearTimeout(start(() => {}, HOUR)) ?? Promise.race([nap(job)])],
+    "it was started in a step": [false, (job, { after }) => job.step("leaves a timer", () => void Promise.race([after(HOUR)]))],
+    "it runs in the background": [false, (job, { start }) => start(() => {}, HOUR).unref() && Promise.race([nap(job)])],
+    "it is short": [false, (job, { start }) => start(() => {}, 50_000) && Promise.race([nap(job)])],
   };
-  for (const [name, other] of Object.entries(others)) {
-    it(`lets the workflow suspend if ${name}`, async ({ resultOf }) => {
+  for (const [name, [warns, other]] of Object.entries(others)) {
+    it(`lets the workflow suspend, ${warns ? "with" : "without"} a warning, if ${name}`, async ({ resultOf, logger }) => {
       const timers = newTimers();
       const handler = async (job) => {
         await other(job, timers);
-        return job.sleep("nap", 0.3).then(() => "done");
+        await job.sleep("nap", 0.3);
       };
-      assert.equal(await resultOf(handler, { attempts: 1 }).finally(timers.clear), "done");
+      await resultOf(handler, { attempts: 1 }).finally(timers.clear);
+      assert.equal(/may miss a time limit, because a timer of 3600 s/.test(logger.warnings.join()), warns);
     });
   }
 
   for (const [name, goOn, warning] of [
-    ["ends the handler", () => "too late", /still waits for 'approved', although a timer or other I\/O has ended its handler/],
+    ["ends the handler", () => "too late", /still waits for 'approved', although its handler has ended/],
     ["leads to a wait", (job) => job.sleep("nap", 1), /the wait 'nap' was reached after the task began to wait for 'approved'/],
   ]) {
     it(`or other I/O that ${name} after the suspension is named in a warning`, async ({ start, waitsAt, logger }) => {

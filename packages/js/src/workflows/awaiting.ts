@@ -4,17 +4,16 @@
 // nothing, so both are wrapped. The wrappers differ from the originals only inside a workflow.
 // Nothing tells which calls an async function or a `Promise.all` awaits, so such a member goes on after it has lost.
 import { currentContext } from "../running/context.js";
-import { type Timer, watchTimers } from "./rival-timers.js";
+import { type Timer, watchLongTimers } from "./long-timers.js";
 
 /** Is told what a handler does with the promises of its calls. */
 export interface Observer<Subject> {
   timerStarted(timer: Timer): void;
-  /** Any race has begun. The returned function is called at its end. */
-  raceStarted(): () => void;
   awaited(subject: Subject): void;
   raced(race: Race<Subject>): void;
   decided(race: Race<Subject>): void;
-  /** A race has ended that has no call among its members. They may be async functions that have made calls. */
+  /** These are for a race that has no call among its members. They may be async functions that have made calls. */
+  racedWithoutCalls(): void;
   decidedWithoutCalls(): void;
 }
 
@@ -108,15 +107,16 @@ export function watchRaces<Subject>(observer: Observer<Subject>): void {
   observers.set(currentContext() as object, observer);
   if (isWatching) return;
   isWatching = true;
-  watchTimers((timer) => observers.get(currentContext() as object)?.timerStarted(timer));
+  watchLongTimers((timer) => observers.get(currentContext() as object)?.timerStarted(timer));
   for (const name of ["race", "any"] as const) {
     const original = Promise[name] as Combinator;
     const wrapper: Combinator = function (members) {
       const current = observers.get(currentContext() as object);
       if (!current || !(Symbol.iterator in Object(members))) return original.call(this, members);
       const list = [...members];
-      const combine = (given: unknown[]) => original.call(this, given).finally(current.raceStarted());
+      const combine = (given: unknown[]) => original.call(this, given);
       if (list.some((member) => member instanceof Watched)) return watchRace(list, name === "race", combine);
+      current.racedWithoutCalls();
       return combine(list).finally(() => current.decidedWithoutCalls());
     };
     Reflect.set(Promise, name, wrapper);

@@ -12,8 +12,8 @@ import { Interest, type Observer, type Race, watched } from "./awaiting.js";
 import type { Gather } from "./children.js";
 import type { Entry, History, SavedOutcome } from "./history.js";
 import type { Wanted } from "./inbox.js";
+import { secondsOfRunning, type Timer } from "./long-timers.js";
 import { Names } from "./names.js";
-import { RivalTimers, type Timer } from "./rival-timers.js";
 import { checkKind, type Step } from "./rules.js";
 import { tolerated } from "./unhandled.js";
 
@@ -50,7 +50,6 @@ export type Seen = { name: string; at: number };
 
 export class Calls implements Observer<Called> {
   readonly names = new Names(() => this.#has((call) => isStep(call) && isAwaited(call)));
-  readonly timers = new RivalTimers(() => this.#has(({ interest }) => interest.isWanted));
   /** The calls that have not been delivered, by name. */
   readonly open = new Map<string, Called>();
   readonly calledAt = new Map<string, number>();
@@ -64,6 +63,8 @@ export class Calls implements Observer<Called> {
   readonly #history: History;
   readonly #listener: { wake(): void; refuse(error: GiveUp): void };
   readonly #races = new Set<Race<Called>>();
+  readonly #longTimers: Timer[] = [];
+  #racesWithoutCalls = 0;
   /** The positions of the outcomes that may be awaited. */
   readonly #ready = new Heap<[position: number]>();
   readonly #byPosition = new Map<number, Called>();
@@ -167,11 +168,7 @@ export class Calls implements Observer<Called> {
   }
 
   timerStarted(timer: Timer): void {
-    if (!this.names.current) this.timers.started(timer);
-  }
-
-  raceStarted(): () => void {
-    return this.names.current ? () => {} : this.timers.raced();
+    if (!this.names.current) this.#longTimers.push(timer);
   }
 
   raced(race: Race<Called>): void {
@@ -185,15 +182,31 @@ export class Calls implements Observer<Called> {
     this.#losers.push(...losers.filter(isGather));
   }
 
+  racedWithoutCalls(): void {
+    if (!this.names.current) this.#racesWithoutCalls++;
+  }
+
   /** Libraries make such races too, so only a call that follows from one is refused. */
   decidedWithoutCalls(): void {
-    if (!this.turn && !this.names.current) this.#overtaken = [...this.open.values()].find(isAwaited);
+    if (this.names.current) return;
+    this.#racesWithoutCalls--;
+    if (!this.turn) this.#overtaken = [...this.open.values()].find(isAwaited);
   }
 
   /** Throws GiveUp if a race has a member that no call can settle. A suspension would drop that member, so it could never win. */
   checkSuspension(): void {
     const awaited = [...this.open.values()].filter(isAwaited);
     for (const race of this.#races) if (race.others > 0 && awaited.every((call) => race.subjects.includes(call))) throw foreignRace(race);
+  }
+
+  /** Returns a warning about a timer that the suspension would drop. It throws GiveUp if that timer may be a member of a race. */
+  checkTimers(name: string | undefined): string | undefined {
+    const seconds = secondsOfRunning(this.#longTimers);
+    if (seconds === undefined) return undefined;
+    const problem = `a timer of ${seconds} s was started outside of a step, and has no effect while the task is suspended at '${name}'`;
+    const text = `${problem}: use the option timeout or job.sleep(). If the timer is not meant for the workflow, call its unref()`;
+    if (this.#racesWithoutCalls > 0 || [...this.#races].some(({ others }) => others > 0)) throw new GiveUp(text);
+    return text;
   }
 
   /** Throws GiveUp if the handler has returned without awaiting a wait. */
@@ -225,7 +238,7 @@ export class Calls implements Observer<Called> {
   }
 }
 
-export function foreignRace({ subjects: [first] }: { subjects: (Called | undefined)[] }): GiveUp {
+function foreignRace({ subjects: [first] }: { subjects: Called[] }): GiveUp {
   const advice = "use the option timeout or race against job.sleep(), and put all other work into steps";
   return new GiveUp(
     `'${first?.name}' is raced against something that is no step or wait, so a replay could have another winner: ${advice}`,

@@ -4,17 +4,16 @@ import type { Attempt } from "../running/attempt.js";
 import { BatonError, CancelRequested, ClaimLost, GiveUp, TimeoutError } from "../values/errors.js";
 import type { JournalRecord } from "../values/journal.js";
 import type { Ending, Save } from "../values/records.js";
-import { clearTimeout, setTimeout, sleep } from "../values/timers.js";
+import { clearTimeout, setTimeout } from "../values/timers.js";
 import { digestOf } from "../values/values.js";
 import { watchRaces } from "./awaiting.js";
-import { type Called, Calls, foreignRace, isAwaited, isGather, isStep, isWait, type StepCall, type WaitCall } from "./calls.js";
+import { type Called, Calls, isAwaited, isGather, isStep, isWait, type StepCall, type WaitCall } from "./calls.js";
 import { endingOfDeath, fatalRecords, resetRecords } from "./deaths.js";
 import { cancelTargets, type Decision, decide, dueOf, listens, type Situation } from "./decisions.js";
 import { readGather, sendGather } from "./gathers.js";
 import { isOutcome } from "./history.js";
 import type { Cause, Inbox } from "./inbox.js";
 import { PublishedState } from "./published.js";
-import { isLong } from "./rival-timers.js";
 import { type Client, causesOf, copyOfMail, HAND_OVER, type Outcome, postponed } from "./rules.js";
 import { StepRuns, timeAfter, uncounted } from "./step-runs.js";
 import type { Store } from "./store.js";
@@ -22,7 +21,6 @@ import type { Store } from "./store.js";
 const IDLE_MS_MAX = 60_000;
 const LEAST_DELAY = 0.001;
 const OUTAGE_PAUSE = 5;
-const TIMER_POLL_MS = 20;
 /** How many seconds a handler may wait for anything but its calls. Test runners end a test after 5 s, so a test is told sooner. */
 const PATIENCE = { worker: 60, test: 3 };
 
@@ -286,22 +284,13 @@ export class Engine implements Situation {
     for (const call of this.#attempt.lost ? [] : steps) runs.start(call, this.#attemptOf(call), this.keyOf(call.name));
   }
 
-  /** A short timer may belong to other work, such as a library's request. If the handler goes on from it, it has limited the call. */
-  async #outwaitTimers(call: Called | undefined): Promise<void> {
-    const { timers } = this.calls;
-    const deadline = performance.now() + 1000 * this.#patience;
-    while (timers.running.length > 0 && !this.isOver && !this.#attempt.lost) {
-      if (timers.running.some(isLong) || performance.now() > deadline) throw foreignRace({ subjects: [call] });
-      await sleep(TIMER_POLL_MS);
-    }
-    if (this.#end) throw foreignRace({ subjects: [call] });
-  }
-
   async #suspend(active: Called[], first: Called | undefined): Promise<void> {
     const { calls, inbox } = this;
     calls.checkSuspension();
-    if (calls.timers.running.length > 0) return this.#outwaitTimers(active.find(isAwaited));
-    this.suspendedAt = first ?? active.find(isAwaited) ?? active[0];
+    const awaited = first ?? active.find(isAwaited) ?? active[0];
+    const warning = calls.checkTimers(awaited?.name);
+    if (warning) this.#warn(`may miss a time limit, because ${warning}`);
+    this.suspendedAt = awaited;
     const opening = active.filter(isWait).filter(({ name }) => !this.#store.history.underWay.has(name));
     const records = [...this.#abandoned(), ...opening.map((call) => this.#opening(call))];
     const gathers = active.filter(isGather);
@@ -365,7 +354,7 @@ export class Engine implements Situation {
 }
 
 const lateEnd = ({ name }: Called) =>
-  `still waits for '${name}', although a timer or other I/O has ended its handler since: use the option timeout or race against job.sleep()`;
+  `still waits for '${name}', although its handler has ended since. To limit a wait, use the option timeout or job.sleep()`;
 
 /** A read that fails for now costs no attempt. */
 export function unlessOutage(attempt: Attempt, error: unknown): unknown {
