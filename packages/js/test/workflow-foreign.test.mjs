@@ -2,8 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { describe, it } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { inBothWorlds, newWorld, range, until, withCluster } from "./worlds.mjs";
+import { inBothWorlds, newWorld, range, until } from "./worlds.mjs";
 
 function newLock() {
   let last = Promise.resolve();
@@ -96,69 +95,4 @@ inBothWorlds("a timer of the language", (it) => {
       await until(() => logger.warnings.some((text) => warning.test(text)));
     });
   }
-});
-
-inBothWorlds("a timer that has beaten a step", (it) => {
-  /** The step ends once `seen` has something, so the timer wins in the first attempt. */
-  const charge = (job, seen) => job.step("charge", () => until(() => seen.length > 0).then(() => "paid"));
-  const withTimeout = (promise) =>
-    new Promise((resolve) => {
-      promise.then(resolve);
-      setTimeout(resolve, 100, "timeout");
-    });
-  const races = {
-    "a timeout without a race": (job, seen) => withTimeout(charge(job, seen)),
-    "a race with an async function": (job, seen) => Promise.race([(async () => charge(job, seen))(), sleep(100, "timeout")]),
-  };
-  for (const [name, race] of Object.entries(races)) {
-    it(`wins in every replay: ${name}`, async ({ resultOf, seen, logger }) => {
-      const handler = async (job) => {
-        const winner = await race(job, seen);
-        await job.step(`after ${winner}`, () => seen.push(winner));
-        await job.sleep("nap", 0.5);
-        return winner;
-      };
-      assert.deepEqual([await resultOf(handler), new Set(seen), logger.warnings], ["timeout", new Set(["timeout"]), []]);
-    });
-  }
-
-  it("is given up with a warning, if changed code no longer makes the call that followed", async (world) => {
-    const { start, result, waitsAt, seen, note, logger } = world;
-    let isChanged = false;
-    const run = await start(async (job) => {
-      const outcome = await (isChanged ? charge(job, seen) : withTimeout(charge(job, seen)));
-      if (outcome === "timeout") await job.step("apologise", note("sorry"));
-      return job.wait("go").then(() => outcome);
-    });
-    await waitsAt(run, "go");
-    isChanged = true;
-    await run.signal("go");
-    assert.equal(await result(run), "paid");
-    assert.match(logger.warnings.join(), /goes on without 'apologise'/);
-  });
-
-  it("leaves parallel branches alone that do I/O between their steps", async ({ resultOf, logger }) => {
-    const branch = async (job, index) => {
-      await sleep(10 * index);
-      const first = await job.step(`first ${index}`, () => sleep(30, index));
-      await sleep(40 - 10 * index);
-      return job.step(`second ${index}`, () => sleep(30, first));
-    };
-    const handler = (job) => Promise.all(range(4).map((index) => branch(job, index))).finally(() => job.sleep("nap", 0.3));
-    assert.deepEqual([await resultOf(handler), logger.warnings], [range(4), []]);
-  });
-});
-
-withCluster("a timer that has won a race", (it) => {
-  it("wins in every replay, also if the loser ends before the next call", async ({ resultOf, seen }) => {
-    const handler = async (job) => {
-      const work = (async () => job.step("charge", () => until(() => seen.length > 0).then(() => "paid")))();
-      const winner = await Promise.race([work, sleep(100, "timeout")]);
-      seen.push(winner);
-      await sleep(300);
-      await job.sleep("nap", 0.5);
-    };
-    await resultOf(handler);
-    assert.deepEqual(seen, ["timeout", "timeout"]);
-  });
 });

@@ -148,10 +148,13 @@ inBothWorlds("a race in a workflow", (it) => {
   it("against anything else is refused by name", async ({ app, queue, resultOf }) => {
     const child = app.task("child", { queue }, () => 1);
     const late = (job) => sleep(20).then(() => job.step("late", Date.now));
+    const work = async (job) => job.step("slow", () => sleep(300));
     for (const [handler, reason] of [
       [(job) => Promise.race([job.step("slow", () => sleep(300)), sleep(100)]), /'slow' is raced against something that is no step/],
       [(job) => Promise.race([job.wait("go"), sleep(60_000, 0, { ref: false })]), /'go' is raced against/],
       [(job) => Promise.race([job.step("slow", () => sleep(300)), late(job)]), /'slow' is raced against/],
+      [(job) => Promise.race([work(job), sleep(100)]).then(() => job.step("next", Date.now)), /'slow' is raced against/],
+      [(job) => Promise.race([sleep(1, job).then(work), sleep(100)]).then(() => job.step("next", Date.now)), /'slow' is raced against/],
       [(job) => Promise.race([job.gather("all", [child.call()]), job.step("a", Date.now)]), /'all' has lost a race against 'a'/],
       [
         (job) => Promise.race([(async () => job.receive("m"))(), job.sleep("nap", 0)]).then(() => job.receive("m")),

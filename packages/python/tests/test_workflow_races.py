@@ -156,12 +156,6 @@ def test_a_race_that_a_replay_could_not_repeat_is_refused(rig, echo):
         async with asyncio.timeout(PATIENCE):
             await job.wait_async("go")
 
-    async def wait_with_timeout(job):
-        await asyncio.wait([asyncio.create_task(job.wait_async("go"))], timeout=3600)
-
-    async def race_against_sleep(job):
-        await asyncio.gather(first_of(True, go=job.wait_async("go"), limit=asyncio.sleep(3600)))
-
     async def lost_gather(job):
         await first_of(True, children=job.gather_async("all", [echo.call(1)]), step=job.step_async("quick", int))
 
@@ -179,8 +173,6 @@ def test_a_race_that_a_replay_could_not_repeat_is_refused(rig, echo):
     rig.dies(timed_step, "'slow' was cancelled by something other")
     rig.dies(timed_wait, "time limit around 'go'")
     rig.dies(timed_block, "time limit around 'go'")
-    rig.dies(wait_with_timeout, "time limit around 'go'")
-    rig.dies(race_against_sleep, "time limit around 'go'")
     rig.dies(lost_gather, "the gather 'all' has lost a race")
     rig.dies(second_receive, "'m#2' waits for the message 'm' while 'm' still does")
     rig.dies(forgotten, "without awaiting 'nap'")
@@ -346,63 +338,3 @@ def test_a_finally_block_sends_at_a_restart(rig):
 
     rig.run(handler).wait()
     assert sorted(rig.seen) == [1, 2, 3]
-
-
-async def charge_in_time(job, rig, timeout=0.1):
-    """The step ends once `seen` has something, so the timeout wins in the first attempt."""
-    done, _ = await asyncio.wait([asyncio.create_task(job.step_async("charge", lambda: until(lambda: rig.seen)))], timeout=timeout)
-    return "ship" if done else "apologise"
-
-
-def test_a_timeout_that_has_beaten_a_step_wins_in_every_replay(rig, caplog):
-    async def handler(job):
-        name = await charge_in_time(job, rig)
-        await job.step_async(name, lambda: rig.seen.append(name))
-        await job.sleep_async("nap", "1h")
-        return name
-
-    assert (rig.result(handler), rig.seen, caplog.messages) == ("apologise", ["apologise"], [])
-
-
-def test_a_timeout_that_has_beaten_a_thread_wins_in_every_replay(rig):
-    def handler(job):
-        released = threading.Event()
-        with ThreadPoolExecutor(1) as pool:
-            done, _ = wait([pool.submit(job.step, "charge", lambda: released.wait(PATIENCE))], timeout=0.3)
-            name = "ship" if done else "apologise"
-            job.step(name, lambda: [rig.seen.append(name), released.set()])
-        job.sleep("nap", "1h")
-        return name
-
-    assert (rig.result(handler), rig.seen) == ("apologise", ["apologise"])
-
-
-def test_changed_code_need_not_make_the_call_that_followed_a_timeout(rig, caplog):
-    async def handler(job):
-        if (name := await charge_in_time(job, rig, timeout)) == "apologise":
-            await job.step_async(name, lambda: rig.seen.append(name))
-        await job.wait_async("go")
-        return name
-
-    timeout = 0.1
-    run = rig.run(handler)
-    timeout = None
-    run.signal("go")
-    rig.recorder.drain()
-    assert run.result() == "ship"
-    assert "goes on without 'apologise'" in caplog.text
-
-
-def test_parallel_branches_may_do_other_work_between_their_steps(rig, caplog):
-    async def branch(job, index):
-        await asyncio.sleep(index / 100)
-        first = await job.step_async(f"first {index}", lambda: asyncio.sleep(0.03, index))
-        await asyncio.sleep(0.04 - index / 100)
-        return await job.step_async(f"second {index}", lambda: asyncio.sleep(0.03, first))
-
-    async def handler(job):
-        results = await asyncio.gather(*(branch(job, index) for index in range(4)))
-        await job.sleep_async("nap", "1h")
-        return results
-
-    assert (rig.result(handler), caplog.messages) == ([0, 1, 2, 3], [])

@@ -21,9 +21,6 @@ export interface Header {
 export type Kind = "step" | "sleep" | "wait" | "receive" | "any" | "gather";
 export type Source = { kind: "signal" | "message" | "timeout"; name?: string | null };
 
-/** When a timer or other I/O led to a call: the handler had seen no outcome after the first `seen` records, and had run for `ms`. */
-export type Late = { seen: number; ms: number };
-
 /** Readers ignore the fields and the values of `is` that they do not know. */
 export interface JournalRecord {
   is: "begun" | "retry" | "round" | "done" | "failed" | "cancelled" | "abandoned" | "fatal" | "reset" | "state";
@@ -31,7 +28,6 @@ export interface JournalRecord {
   name?: string;
   /** The first record of a name has it. */
   kind?: Kind;
-  late?: Late;
   /** `at` and `until` are milliseconds since 1970, and only for display. `due` is by the task's clock. */
   at?: number;
   until?: number;

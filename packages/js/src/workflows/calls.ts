@@ -12,7 +12,6 @@ import { Interest, type Observer, type Race, watched } from "./awaiting.js";
 import type { Gather } from "./children.js";
 import type { Entry, History, SavedOutcome } from "./history.js";
 import type { Wanted } from "./inbox.js";
-import { LateCalls } from "./late-calls.js";
 import { secondsOfRunning, type Timer } from "./long-timers.js";
 import { Names } from "./names.js";
 import { checkKind, type Step } from "./rules.js";
@@ -56,7 +55,6 @@ export class Calls implements Observer<Called> {
   readonly calledAt = new Map<string, number>();
   readonly seen = new Map<unknown, Seen>();
   readonly signalsRead = new Set<string>();
-  readonly late: LateCalls;
   hasSeenFailure = false;
   hasSeenCancel = false;
   deliveries = 0;
@@ -73,11 +71,12 @@ export class Calls implements Observer<Called> {
   /** The gathers that have lost a race in this turn. */
   #losers: Called[] = [];
   #last: Called | undefined;
+  /** A call that was awaited when a timer or other I/O decided a race, since the last delivery. */
+  #overtaken: Called | undefined;
 
   constructor(history: History, listener: { wake(): void; refuse(error: GiveUp): void }) {
     this.#history = history;
     this.#listener = listener;
-    this.late = new LateCalls(history);
   }
 
   entryOf({ name }: Called): Entry | undefined {
@@ -95,7 +94,7 @@ export class Calls implements Observer<Called> {
     checkKind(name, this.#history.entries.get(name)?.kind, work.kind);
     const mixed = !this.turn && [...this.#races].find(({ others }) => others > 0);
     if (mixed) throw foreignRace(mixed);
-    this.late.called(name);
+    if (this.#overtaken) throw foreignRace({ subjects: [this.#overtaken] });
     let settle: Called["settle"] = () => {};
     const promise = new Promise((resolve, reject) => {
       settle = (error, value) => (error ? reject(error) : resolve(value));
@@ -129,11 +128,6 @@ export class Calls implements Observer<Called> {
     return undefined;
   }
 
-  /** The late call that the handler must make again before it sees the outcome of this one. */
-  missingBefore(call: Called): { name: string; isOverdue: boolean } | undefined {
-    return this.late.missingBefore(this.entryOf(call)?.outcome?.position as number, (name) => this.calledAt.has(name));
-  }
-
   /** The calls that will have lost a race once the failure of this one is delivered. */
   rivalsOf(call: Called): Set<Called> {
     return new Set([...this.#races].flatMap(({ subjects, endsAtFailure }) => (endsAtFailure && subjects.includes(call) ? subjects : [])));
@@ -150,7 +144,7 @@ export class Calls implements Observer<Called> {
     this.open.delete(call.name);
     this.deliveries++;
     this.#last = call;
-    this.late.delivered(outcome.position);
+    this.#overtaken = undefined;
     this.beginTurn();
     call.settle(error, error ? undefined : resultOf(call, entry));
   }
@@ -159,7 +153,6 @@ export class Calls implements Observer<Called> {
     this.turn ??= nextTurn().then(() => {
       this.turn = undefined;
       this.#checkLosers();
-      this.late.becameQuiet(this.#has(isAwaited));
       this.#listener.wake();
     });
   }
@@ -193,10 +186,11 @@ export class Calls implements Observer<Called> {
     if (!this.names.current) this.#racesWithoutCalls++;
   }
 
+  /** Libraries make such races too, so only a call that follows from one is refused. */
   decidedWithoutCalls(): void {
     if (this.names.current) return;
     this.#racesWithoutCalls--;
-    this.late.raceDecided();
+    if (!this.turn) this.#overtaken = [...this.open.values()].find(isAwaited);
   }
 
   /** Throws GiveUp if a race has a member that no call can settle. A suspension would drop that member, so it could never win. */

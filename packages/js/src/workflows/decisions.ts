@@ -5,12 +5,9 @@ import { type Called, type Calls, type GatherCall, isAwaited, isGather, isStep, 
 import { byTime, type Cause, type Inbox } from "./inbox.js";
 import type { StepRuns } from "./step-runs.js";
 
-const LATE_CALL_POLL_MS = 100;
-
 export type Decision =
   | { to: "deliver"; call: Called }
   | { to: "look" }
-  | { to: "give up late calls"; name: string }
   | { to: "end wait"; call: WaitCall; cause: Cause }
   /** Saves this many of the steps that have ended. */
   | { to: "end steps"; count: number }
@@ -35,8 +32,6 @@ export interface Situation {
 export function decide(situation: Situation): Decision {
   const { calls, runs, inbox } = situation;
   const { next } = calls;
-  const missing = next && calls.missingBefore(next);
-  if (missing) return missing.isOverdue ? { to: "give up late calls", name: missing.name } : awaitLateCall(situation);
   if (next && !runs.hasOverdue && calls.entryOf(next)?.outcome?.is === "done") return { to: "deliver", call: next };
   // An outcome that is held back may decide a race, so meanwhile no wait takes anything. A failure waits for the steps beside it.
   const rivals = next && calls.rivalsOf(next);
@@ -52,11 +47,6 @@ export function decide(situation: Situation): Decision {
   const spared = new Set<Called>(targets.filter(isStep));
   const active = pending.filter((call) => !spared.has(call) && !runs.runs(call.name));
   return endSomething(situation, takers(active.filter(isWait)), clock) ?? beginSomething(situation, active, clock);
-}
-
-function awaitLateCall({ runs, inbox, isStopping }: Situation): Decision {
-  if (runs.ended.length > 0) return { to: "end steps", count: runs.ended.length };
-  return isStopping && runs.isIdle ? { to: "hand over" } : { to: "idle", until: inbox.clock + LATE_CALL_POLL_MS };
 }
 
 /** Once the handler has seen a failure, its steps may be a clean-up. */

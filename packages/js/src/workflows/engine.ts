@@ -77,7 +77,7 @@ export class Engine implements Situation {
   }
 
   endHandler(end: HandlerEnd): void {
-    if (this.suspendedAt && !this.#end) this.#warn(endAfterSuspension(this.suspendedAt));
+    if (this.suspendedAt && !this.#end) this.#warn(lateEnd(this.suspendedAt));
     this.#end ??= end;
     this.calls.beginTurn();
   }
@@ -134,9 +134,6 @@ export class Engine implements Situation {
         return this.calls.deliver(decision.call);
       case "look":
         return this.#look();
-      case "give up late calls":
-        this.calls.late.giveUp();
-        return this.#warn(missedLateCall(decision.name));
       case "end wait":
         return this.#endWait(decision.call, decision.cause);
       case "end steps":
@@ -208,8 +205,7 @@ export class Engine implements Situation {
   }
 
   #stamped(records: JournalRecord[]): JournalRecord[] {
-    const lateOf = ({ name }: JournalRecord) => (this.#store.history.entries.has(name ?? "") ? undefined : this.calls.late.marks.get(name));
-    return [...this.state.take(), ...records].map((record) => ({ ...record, late: lateOf(record), at: Date.now() }));
+    return [...this.state.take(), ...records].map((record) => ({ ...record, at: Date.now() }));
   }
 
   async #save(given: JournalRecord[], effects: Pick<Save, "received" | "cancelChildren"> = {}): Promise<void> {
@@ -357,10 +353,7 @@ export class Engine implements Situation {
   }
 }
 
-const missedLateCall = (name: string) =>
-  `goes on without '${name}', which an earlier attempt called after a timer or other I/O. Unless the code has changed, put that I/O into a step`;
-
-const endAfterSuspension = ({ name }: Called) =>
+const lateEnd = ({ name }: Called) =>
   `still waits for '${name}', although its handler has ended since. To limit a wait, use the option timeout or job.sleep()`;
 
 /** A read that fails for now costs no attempt. */

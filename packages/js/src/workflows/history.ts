@@ -1,5 +1,5 @@
 // What the records of a journal add up to: for each name its failures so far, and its outcome.
-import type { JournalRecord, Kind, Late } from "../values/journal.js";
+import type { JournalRecord, Kind } from "../values/journal.js";
 import type { Gather } from "./children.js";
 
 /** `position` counts the records, which gives outcomes their saved order. */
@@ -9,7 +9,6 @@ export interface Entry {
   readonly kind: Kind | undefined;
   /** The position of the name's first record. */
   readonly first: number;
-  readonly late?: Late;
   /** An attempt of a step has begun and not ended, or a wait has opened. */
   isOpen?: boolean;
   /** The failed attempts of a step that count. */
@@ -42,7 +41,7 @@ export class History {
     if (is === "abandoned" || isOutcome(record)) this.underWay.delete(name);
     if (is === "abandoned") return;
     if (is === "begun" || !this.entries.has(name)) this.fatal.clear();
-    const entry = this.entries.get(name) ?? { kind, first: position, late: record.late, failures: 0 };
+    const entry = this.entries.get(name) ?? { kind, first: position, failures: 0 };
     this.entries.set(name, entry);
     this.lastName = name;
     if (entry.kind === "gather") entry.gather = gatherAfter(entry.gather ?? { name, total: record.total ?? 0, value: [] }, record);

@@ -103,10 +103,6 @@ class Agenda:
             heappop(self._ready)
         return bool(self._ready)
 
-    def next_position(self) -> int:
-        """The position of the outcome that is delivered next, or 0."""
-        return self._ready[0][0] if self.has_outcome() else 0
-
     def take_next(self, is_busy: bool) -> tuple[Caller, OpenCall] | None:
         """A failure or cancel is held back, with all later outcomes, while a step's function runs or an awaited step has no outcome."""
         if not self.has_outcome():

@@ -6,7 +6,7 @@ import asyncio
 import gc
 import queue
 import threading
-from collections.abc import Callable, Container, Coroutine, Iterator, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
 from contextvars import copy_context
 from dataclasses import dataclass, field
@@ -103,31 +103,12 @@ class Caller:
 
 def has_time_limit(task: asyncio.Task[Any] | None) -> bool:
     """Tells whether a waiting task is inside `async with asyncio.timeout()`. Only the collector shows the open blocks of a coroutine."""
-    return any(getattr(each, "__func__", each) is asyncio.Timeout.__aexit__
-               for coroutine in _coroutines_of(task) for each in gc.get_referents(coroutine) if _is_function(each))
-
-
-def find_timed_wait(loop: asyncio.AbstractEventLoop, tasks: Container[object]) -> object:
-    """Returns one of the tasks that an `asyncio.wait()` limits by its timeout, or races against `asyncio.sleep()`."""
-    for arguments in (each for task in asyncio.all_tasks(loop) for each in _arguments_in(task, asyncio.wait)):
-        members = [member for member in arguments["fs"] if isinstance(member, asyncio.Task)]
-        sleeps = arguments["return_when"] == asyncio.FIRST_COMPLETED and any(_arguments_in(member, asyncio.sleep) for member in members)
-        if (arguments["timeout"] is not None or sleeps) and (found := next((member for member in members if member in tasks), None)):
-            return found
-    return None
-
-
-def _arguments_in(task: asyncio.Task[Any], function: Callable[..., Any]) -> list[Any]:
-    """Returns the variables of each call of the function in which the task is waiting."""
-    frames = (getattr(coroutine, "cr_frame", None) for coroutine in _coroutines_of(task))
-    return [frame.f_locals for frame in frames if frame and frame.f_code is function.__code__]
-
-
-def _coroutines_of(task: asyncio.Task[Any] | None) -> Iterator[object]:
     coroutine: object = task and task.get_coro()
     while coroutine:
-        yield coroutine
+        if any(getattr(each, "__func__", each) is asyncio.Timeout.__aexit__ for each in gc.get_referents(coroutine) if _is_function(each)):
+            return True
         coroutine = getattr(coroutine, "cr_await", None)
+    return False
 
 
 def _is_function(value: object) -> bool:

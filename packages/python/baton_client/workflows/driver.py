@@ -5,7 +5,6 @@ one thing at a time, and only while the handler is quiet. It holds the flow's lo
 """
 
 import asyncio
-import logging
 import math
 import threading
 from collections.abc import Callable, Coroutine
@@ -28,7 +27,6 @@ from .children import postponed
 from .flow import Flow, Pause
 from .history import OUTCOMES
 from .inbox import Event, Inbox
-from .late_calls import LateCalls
 from .quiet import Quiet
 from .step_run import Interrupted, StepRun
 from .store import Store
@@ -50,7 +48,6 @@ class Driver:
         self._ended: list[StepRun] = []
         self._changed = threading.Condition(flow.lock)
         self._quiet = Quiet(self.wake)
-        self._late = LateCalls(store.history)
         self._is_idle, self._must_replay = True, False
         self._stopped: Future[None] | None = None
         self._own_thread, self._threads_before = threading.current_thread(), threading.active_count()
@@ -76,12 +73,10 @@ class Driver:
             elif not caller.loop and isinstance(call := caller.calls[0], StepCall) and call.suffix and self._has_live_threads():
                 self._flow.stop(GiveUp(f"{call.name!r} repeats a name beside threads, which end in another order in a replay, so it could "
                                        "get the result of another call: put an id into the name"))
-            if (caller.loop or thread is self._own_thread) and (mark := self._late.mark_of_new_call(self._agenda.seen_position)):
-                self._store.late.update((call.name, mark) for call in caller.calls if call.name not in self._entries)
             self._agenda.enter(caller)
             self._stir(caller)
             if not caller.loop and self._is_idle and not self._must_replay and self._is_quiet():  # A replay needs no other thread.
-                while not self._missing_call() and self._deliver():
+                while self._deliver():
                     pass
             if not self._stopped and (self._agenda.has_outcome() or self._agenda.is_open(caller.calls[0].name)):
                 self._stopped = Future()
@@ -156,11 +151,8 @@ class Driver:
             return not any(self._agenda.open(WaitCall)) and self._save_steps()
         if self._must_replay and not self.runs and self._agenda.waiting():
             return self._hand_over()
-        if name := self._missing_call():
-            return self._await_late_call(name)
         if self._deliver():
             return True
-        self._late.note_quiet(any(self._agenda.open(OpenCall)))
         if refusal := self._agenda.refusal_of_open_calls():
             raise GiveUp(refusal)
         self._count_crashes()
@@ -182,20 +174,8 @@ class Driver:
             self._agenda.leave(caller)
             caller.tell(Suspended)
 
-    def _missing_call(self) -> str | None:
-        return self._late.missing_before(self._agenda.next_position(), self._agenda.called_at)
-
-    def _await_late_call(self, name: str) -> bool:
-        self._late.note_quiet(True)
-        if self._late.give_up_if_overdue():
-            self._context.log_error(logging.WARNING, f"goes on without {name!r}, which an earlier attempt called after a timer or other "
-                                                     "I/O. Unless the code has changed, put that I/O into a step")
-            return True
-        return self._save_steps() or (self._context.is_draining and not self.runs and self._hand_over())
-
     def _deliver(self) -> bool:
         if taken := self._agenda.take_next(is_busy=bool(self.runs)):
-            self._late.note_delivery()
             taken[0].tell(taken[1])
             self._stir(taken[0])
         return bool(taken)

@@ -12,7 +12,6 @@ class Entry:
     """What is saved of one step or wait. Positions count the records."""
     kind: str
     began: int  # The position of its first record.
-    late: Object | None = None  # See the module `late_calls`.
     is_open: bool = False  # An attempt or a wait has begun, and nothing has followed.
     runs: int = 0  # How often a step's function may have been called.
     failures: int = 0
@@ -49,7 +48,7 @@ class History:
         elif what in ("begun", "retry", "round", *OUTCOMES):
             self.fatal.clear()
             if name not in self.entries:
-                self.entries[name] = Entry(record["kind"], self._position, record.get("late"))
+                self.entries[name] = Entry(record["kind"], self._position)
             self._advance(self.entries[name], name, record)
 
     def _advance(self, entry: Entry, name: str, record: Object) -> None:
@@ -68,8 +67,7 @@ class History:
 
     def _reset(self, name: str) -> None:
         entry = self.entries[name]
-        self.entries[name] = Entry(entry.kind, entry.began, entry.late, runs=entry.runs,
-                                   gather=entry.gather and dict(entry.gather, reread=True))
+        self.entries[name] = Entry(entry.kind, entry.began, runs=entry.runs, gather=entry.gather and dict(entry.gather, reread=True))
         self.fatal.pop(name, None)
         self.state.pop("seen", None)
 

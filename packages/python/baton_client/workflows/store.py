@@ -41,7 +41,6 @@ class Store:
             self._to_repeat = journal.header_line(0, None, inbox.news)
         self.run, self.arguments, self.first_news, records = journal.parse(b"".join([*self._pieces, self._to_repeat]))
         self.history = History(records)
-        self.late: dict[str, Object] = {}  # The marks for the first records of late calls.
         self._state: Object = {}  # The handler's latest record of it.
         self._line = b""  # That of the last save.
         self._sequence = 0
@@ -67,7 +66,7 @@ class Store:
         has_state = bool(state) and (not saved or encode(state["value"]) != encode(saved["value"]))
         if not records and not has_state:
             return operation
-        self._line = journal.line_of(encode(self._stamped(record)) for record in [*records, *[state] * has_state])
+        self._line = journal.line_of(encode(dict(record, at=wall_ms())) for record in [*records, *[state] * has_state])
         if (size := sum(map(len, self._pieces)) + len(self._to_repeat) + len(self._line)) > journal.SIZE_MAX:
             raise GiveUp(f"the step {_largest(records)!r} does not fit: the saved steps need {size} bytes, and the limit is "
                          f"{journal.SIZE_MAX}. Return smaller results, or drop the saved steps earlier with job.restart()")
@@ -76,10 +75,6 @@ class Store:
         for piece in full:
             await self._send(waiter, self._with(piece, {"op": "checkpoint"}), records)
         return self._with(last, operation)
-
-    def _stamped(self, record: Object) -> Object:
-        late = self.late.pop(record.get("name", ""), None)
-        return dict(record, at=wall_ms()) | ({"late": late} if late else {})
 
     def restart(self, arguments: Object | None) -> Operation:
         """Returns the one operation that drops the saved steps and begins the next run."""
