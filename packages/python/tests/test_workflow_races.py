@@ -156,6 +156,12 @@ def test_a_race_that_a_replay_could_not_repeat_is_refused(rig, echo):
         async with asyncio.timeout(PATIENCE):
             await job.wait_async("go")
 
+    async def wait_with_timeout(job):
+        await asyncio.wait([asyncio.create_task(job.wait_async("go"))], timeout=3600)
+
+    async def race_against_sleep(job):
+        await asyncio.gather(first_of(True, go=job.wait_async("go"), limit=asyncio.sleep(3600)))
+
     async def lost_gather(job):
         await first_of(True, children=job.gather_async("all", [echo.call(1)]), step=job.step_async("quick", int))
 
@@ -173,6 +179,8 @@ def test_a_race_that_a_replay_could_not_repeat_is_refused(rig, echo):
     rig.dies(timed_step, "'slow' was cancelled by something other")
     rig.dies(timed_wait, "time limit around 'go'")
     rig.dies(timed_block, "time limit around 'go'")
+    rig.dies(wait_with_timeout, "time limit around 'go'")
+    rig.dies(race_against_sleep, "time limit around 'go'")
     rig.dies(lost_gather, "the gather 'all' has lost a race")
     rig.dies(second_receive, "'m#2' waits for the message 'm' while 'm' still does")
     rig.dies(forgotten, "without awaiting 'nap'")
@@ -338,3 +346,17 @@ def test_a_finally_block_sends_at_a_restart(rig):
 
     rig.run(handler).wait()
     assert sorted(rig.seen) == [1, 2, 3]
+
+
+def test_a_branch_that_pauses_before_its_step_is_no_time_limit(rig):
+    async def paced(job):
+        await asyncio.sleep(0.05)
+        return await job.step_async("paced", int)
+
+    async def handler(job):
+        pending = {asyncio.create_task(job.sleep_async("nap", "1h")), asyncio.create_task(paced(job))}
+        while pending:
+            _, pending = await asyncio.wait(pending, return_when=asyncio.FIRST_COMPLETED)
+        return "done"
+
+    assert rig.result(handler) == "done"

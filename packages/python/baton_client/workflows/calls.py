@@ -6,7 +6,7 @@ import asyncio
 import gc
 import queue
 import threading
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Container, Coroutine, Iterator, Sequence
 from contextlib import suppress
 from contextvars import copy_context
 from dataclasses import dataclass, field
@@ -103,12 +103,33 @@ class Caller:
 
 def has_time_limit(task: asyncio.Task[Any] | None) -> bool:
     """Tells whether a waiting task is inside `async with asyncio.timeout()`. Only the collector shows the open blocks of a coroutine."""
+    return any(getattr(each, "__func__", each) is asyncio.Timeout.__aexit__
+               for coroutine in _coroutines_of(task) for each in gc.get_referents(coroutine) if _is_function(each))
+
+
+def find_timed_wait(loop: asyncio.AbstractEventLoop, tasks: Container[object]) -> object:
+    """Returns one of the tasks that an `asyncio.wait()` limits by its timeout, or races against `asyncio.sleep()`."""
+    waiting = (coroutine for task in asyncio.all_tasks(loop) for coroutine in _coroutines_of(task))
+    for arguments in filter(None, (_arguments_of(coroutine, asyncio.wait) for coroutine in waiting)):
+        members = [member for member in arguments["fs"] if isinstance(member, asyncio.Task)]
+        sleeps = any(_arguments_of(member.get_coro(), asyncio.sleep) for member in members)
+        is_limited = arguments["timeout"] is not None or (sleeps and arguments["return_when"] == asyncio.FIRST_COMPLETED)
+        if is_limited and (found := next((member for member in members if member in tasks), None)):
+            return found
+    return None
+
+
+def _arguments_of(coroutine: object, function: Callable[..., Any]) -> Any:
+    """Returns None unless the coroutine is an unfinished call of this function."""
+    frame = getattr(coroutine, "cr_frame", None)
+    return frame.f_locals if frame and frame.f_code is function.__code__ else None
+
+
+def _coroutines_of(task: asyncio.Task[Any] | None) -> Iterator[object]:
     coroutine: object = task and task.get_coro()
     while coroutine:
-        if any(getattr(each, "__func__", each) is asyncio.Timeout.__aexit__ for each in gc.get_referents(coroutine) if _is_function(each)):
-            return True
+        yield coroutine
         coroutine = getattr(coroutine, "cr_await", None)
-    return False
 
 
 def _is_function(value: object) -> bool:

@@ -12,7 +12,7 @@ from ..running.context import Context
 from ..transport.waiting import BLOCKING, Waiter
 from ..values import Object, journal
 from .agenda import Agenda
-from .calls import GatherCall, OpenCall, StepCall, WaitCall, has_time_limit
+from .calls import GatherCall, OpenCall, StepCall, WaitCall, find_timed_wait, has_time_limit
 from .children import child_failed, read_round, reread_failed, send_round
 from .flow import Pause, short_text
 from .inbox import Arrival, Event, Inbox
@@ -111,15 +111,23 @@ class Waits:
         self._gathers = [] if self._agenda.has_outcome() else [call for _, call in self._agenda.open(GatherCall)]
         due, first = min(self.timers(), key=lambda timer: timer[0], default=(math.inf, None))
         self._due, name = due, (first or next(self._agenda.open(OpenCall))[1]).name
-        for caller, call in self._agenda.open(OpenCall):
-            if has_time_limit(caller.task) or (caller.task and has_time_limit(self._handler_task)):
-                raise no_effect(call.name)
+        self._check_time_limits()
         release: Operation = {"op": "release", "news": self._inbox.news, "wait": name}
         if self._gathers:
             release["children"] = True
         if self._context.replays_each_step:
             release["pausesTest"] = self._entries[name].is_postponed if isinstance(first, StepCall) else self.listens()
         return Pause(release, name)
+
+    def _check_time_limits(self) -> None:
+        for caller, call in self._agenda.open(OpenCall):
+            if has_time_limit(caller.task) or (caller.task and has_time_limit(self._handler_task)):
+                raise no_effect(call.name)
+        # A step is left out, because a loop may look at it now and then with a timeout.
+        waits: dict[object, str] = {caller.task: call.name for caller, call in self._agenda.open(OpenCall)
+                                    if caller.task and caller.task is not self._handler_task and not isinstance(call, StepCall)}
+        if waits and self._handler_task and (task := find_timed_wait(self._handler_task.get_loop(), waits)):
+            raise no_effect(waits[task])
 
     async def complete_suspension(self, waiter: Waiter, release: Operation) -> Operation:
         """Sends the children, which start only if the attempt ends by this operation."""
