@@ -66,6 +66,7 @@ inBothWorlds("a timer of the language", (it) => {
   const others = {
     "it is in no race": [true, (job, { start }) => Promise.all([nap(job), start(() => {}, HOUR)])],
     "the race has only calls": [true, (job, { start }) => start(() => {}, HOUR) && Promise.race([job.wait("go"), job.sleep("first", 0.3)])],
+    "it has lost an earlier race": [true, (job, { after }) => Promise.race([1, after(HOUR)]).then(() => Promise.race([nap(job)]))],
     "it was cleared": [false, (job, { start }) => clearTimeout(start(() => {}, HOUR)) ?? Promise.race([nap(job)])],
     "it was started in a step": [false, (job, { after }) => job.step("leaves a timer", () => void Promise.race([after(HOUR)]))],
     "it runs in the background": [false, (job, { start }) => start(() => {}, HOUR).unref() && Promise.race([nap(job)])],

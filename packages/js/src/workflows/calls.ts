@@ -64,6 +64,8 @@ export class Calls implements Observer<Called> {
   readonly #listener: { wake(): void; refuse(error: GiveUp): void };
   readonly #races = new Set<Race<Called>>();
   readonly #longTimers: Timer[] = [];
+  /** The timers since the end of the last race. An earlier one may be left over from a race that it has lost. */
+  #newTimers: Timer[] = [];
   #racesWithoutCalls = 0;
   /** The positions of the outcomes that may be awaited. */
   readonly #ready = new Heap<[position: number]>();
@@ -168,7 +170,9 @@ export class Calls implements Observer<Called> {
   }
 
   timerStarted(timer: Timer): void {
-    if (!this.names.current) this.#longTimers.push(timer);
+    if (this.names.current) return;
+    this.#longTimers.push(timer);
+    this.#newTimers.push(timer);
   }
 
   raced(race: Race<Called>): void {
@@ -177,6 +181,7 @@ export class Calls implements Observer<Called> {
 
   decided(race: Race<Called>): void {
     this.#races.delete(race);
+    this.#newTimers = [];
     const losers = race.subjects.filter(({ name }) => this.open.has(name));
     if (!this.turn && losers.length > 0) this.#listener.refuse(foreignRace(race));
     this.#losers.push(...losers.filter(isGather));
@@ -190,6 +195,7 @@ export class Calls implements Observer<Called> {
   decidedWithoutCalls(): void {
     if (this.names.current) return;
     this.#racesWithoutCalls--;
+    this.#newTimers = [];
     if (!this.turn) this.#overtaken = [...this.open.values()].find(isAwaited);
   }
 
@@ -204,8 +210,9 @@ export class Calls implements Observer<Called> {
     const seconds = secondsOfRunning(this.#longTimers);
     if (seconds === undefined) return undefined;
     const problem = `a timer of ${seconds} s was started outside of a step, and has no effect while the task is suspended at '${name}'`;
-    const text = `${problem}: use the option timeout or job.sleep(). If the timer is not meant for the workflow, call its unref()`;
-    if (this.#racesWithoutCalls > 0 || [...this.#races].some(({ others }) => others > 0)) throw new GiveUp(text);
+    const text = `${problem}: use the option timeout or job.sleep(). If the timer is not needed for that, clear it or call its unref()`;
+    const hasOtherMember = this.#racesWithoutCalls > 0 || [...this.#races].some(({ others }) => others > 0);
+    if (hasOtherMember && secondsOfRunning(this.#newTimers)) throw new GiveUp(text);
     return text;
   }
 
