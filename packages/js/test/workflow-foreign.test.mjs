@@ -97,3 +97,15 @@ inBothWorlds("a timer of the language", (it) => {
     });
   }
 });
+
+inBothWorlds("a replay that takes another branch", (it) => {
+  it("is named in a warning", async ({ resultOf, seen, note, logger }) => {
+    const handler = async (job) => {
+      const name = seen.length > 0 ? "ship" : "apologise";
+      await job.step(name, note(name));
+      await job.sleep("nap", 0.5);
+    };
+    await resultOf(handler);
+    assert.match(logger.warnings.join(), /ends without having replayed 'apologise'/);
+  });
+});

@@ -360,3 +360,14 @@ def test_a_branch_that_pauses_before_its_step_is_no_time_limit(rig):
         return "done"
 
     assert rig.result(handler) == "done"
+
+
+def test_a_replay_that_takes_another_branch_is_named_in_a_warning(rig, caplog):
+    async def handler(job):
+        done, _ = await asyncio.wait([asyncio.create_task(job.step_async("charge", lambda: until(lambda: rig.seen)))], timeout=0.1)
+        name = "ship" if done else "apologise"
+        await job.step_async(name, lambda: rig.seen.append(name))
+        await job.sleep_async("nap", "1h")
+
+    rig.result(handler)
+    assert "ends without having replayed 'apologise'" in caplog.text

@@ -320,6 +320,7 @@ export class Engine implements Situation {
       this.death = record && endingOfDeath(this.#attempt, end.error, causes[0] as Error, record, saved);
       return end;
     }
+    if (!("error" in end)) this.#warnOfSkipped();
     if ("restart" in end && !isCancelled) return { ending: await this.#restart(end.restart) };
     await this.#save([]);
     if (inbox.isStale) await this.#look();
@@ -343,6 +344,14 @@ export class Engine implements Situation {
     }
     await this.#save([]);
     return { op: "release", news, children: true };
+  }
+
+  /** A timer, the clock or a query can make a replay take another branch. So can new code or a redrive, which is no mistake. */
+  #warnOfSkipped(): void {
+    const skipped = [...this.#store.history.entries.keys()].find((name) => !this.calls.calledAt.has(name));
+    if (skipped === undefined || this.inbox.view.redrives > 0) return;
+    const advice = "put what decides a branch into a step, and limit a call by its option timeout";
+    this.#warn(`ends without having replayed '${skipped}'. Unless its code has changed, a replay has taken another branch: ${advice}`);
   }
 
   #warnOfUnread(): void {

@@ -204,6 +204,8 @@ class Workflow(Flow):
         if fatal := [name for name, raised in self._raised.items() if any(raised is each for each in causes)]:
             await self._die(waiter, fatal, decisive(causes[0]))
             return None
+        if failure is None:
+            self._warn_of_skipped_calls()
         if failure is None and not self._agenda.has_seen_cancel and self._must_start_again():
             return await self._restart(waiter)
         await self._store.save(waiter, [])
@@ -228,6 +230,7 @@ class Workflow(Flow):
 
     async def _pause(self, waiter: Waiter, pause: Pause, failure: BaseException | None) -> Operation:
         if pause is _RESTART:
+            self._warn_of_skipped_calls()
             return await self._restart(waiter)
         release = pause.release.copy()
         if not pause.name:
@@ -270,11 +273,20 @@ class Workflow(Flow):
         await self._store.save(waiter, [{"name": name, "is": "fatal", "redrives": redrives, "later": later[name]} for name in later])
         self.death = {"op": "fail", "reason": masked(reason)[:4096], "dead": True}
 
+    def _warn_of_skipped_calls(self) -> None:
+        """A timer, the clock or a query can make a replay take another branch. So can new code or a redrive, which is no mistake."""
+        skipped = next((name for name in self._entries if name not in self._agenda.called_at), None)
+        if skipped and not self._inbox.answer["redrives"]:
+            self._warn(f"ends without having replayed {skipped!r}. Unless its code has changed, a replay has taken another branch: "
+                       "put what decides a branch into a step, and limit a call by its timeout=")
+
     def _warn_of_unread_messages(self) -> None:
         if unread := [message["name"] for message in self._inbox.unread()]:
-            warning = f"ends with {len(unread)} unread messages: {', '.join(map(repr, dict.fromkeys(unread)))}"
-            self.context.log(f"[baton: the workflow {warning}]")
-            self.context.log_error(logging.WARNING, warning)
+            self._warn(f"ends with {len(unread)} unread messages: {', '.join(map(repr, dict.fromkeys(unread)))}")
+
+    def _warn(self, warning: str) -> None:
+        self.context.log(f"[baton: the workflow {warning}]")
+        self.context.log_error(logging.WARNING, warning)
 
 
 def _silence(branch: object) -> None:
