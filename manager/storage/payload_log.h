@@ -147,6 +147,8 @@ class PayloadLog final : public LocalLog {
   // See EntityIndex.
   [[nodiscard]] Offset swept_to() const { return swept_to_; }
   void set_swept_to(Offset offset) { swept_to_ = offset; }
+  [[nodiscard]] Offset sweep_bound() const { return sweep_bound_; }
+  void set_sweep_bound(Offset offset) { sweep_bound_ = offset; }
 
   // ---- As one of several copies (payload_log_copy.cc) ----
 
@@ -252,6 +254,7 @@ class PayloadLog final : public LocalLog {
   bool has_other_voters_ = false;
   ResultRecordId newest_result_;
   Offset swept_to_{1};
+  Offset sweep_bound_;
 
   StretchTable table_;
   OpenStretch open_;

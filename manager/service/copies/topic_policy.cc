@@ -97,8 +97,9 @@ bool TopicPolicy::frees_room(const BatchPtr& entry) const {
 
 // A start forgets how much of the tail is committed, but a sweep up to a bound in that tail may have
 // begun before. Returns true if such a sweep may have taken a tombstone out of the stretch.
+// A copy that stores its bound before each sweep need not guess.
 bool TopicPolicy::is_below_unswept_tail(const StretchRecord& stretch) const {
-  if (copy().led_term() || !stretch.collected) return false;
+  if (copy().led_term() || copy().log().sweep_bound() || !stretch.collected) return false;
   const RaftStore& store = copy().group().store();
   const Offset safe = std::max(stretch.from, copy().log().swept_to());
   for (Lsn lsn = copy().log().durable_lsn().next(); lsn <= store.last().index; lsn = lsn.next()) {
@@ -117,7 +118,9 @@ bool TopicPolicy::is_below_unswept_tail(const StretchRecord& stretch) const {
 Status TopicPolicy::describe_stretch(const StretchRecord& stretch, v1::CopyPart& head) const {
   const Offset swept_to =
       copy().log().swept_to();  // After a start it can be above the log's bound.
-  if (swept_to < bounds_of(copy().log()).tombstones_from || is_below_unswept_tail(stretch))
+  const Offset bound =
+      std::max(bounds_of(copy().log()).tombstones_from, copy().log().sweep_bound());
+  if (swept_to < bound || is_below_unswept_tail(stretch))
     return {ErrorCode::kRetryLater, "the topic is being swept"};
   head.set_tombstones_from(swept_to.value());
   return {};

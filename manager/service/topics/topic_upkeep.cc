@@ -32,6 +32,7 @@ std::uint64_t weight_of(const StoredEvent& event) {
 TopicUpkeep::TopicUpkeep(const TopicContext& shared, PayloadLog& log, EntityIndex& index)
     : shared_(shared), log_(log), index_(index) {
   log_.set_swept_to(index_.swept_to());
+  log_.set_sweep_bound(index_.sweep_bound());
 }
 
 template <class Step>
@@ -129,6 +130,12 @@ void TopicUpkeep::collect_next() {
       return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
                      [this] { collect_next(); });
   }
+  if (must_store_bound()) {
+    return index_.set_sweep_bound(committed_bound(), unless_failed(collecting_, [this] {
+                                    log_.set_sweep_bound(index_.sweep_bound());
+                                    collect_next();
+                                  }));
+  }
   if (is_sweep_due()) begin_sweep();
 }
 
@@ -167,12 +174,22 @@ void TopicUpkeep::collect(const Stretch& stretch, std::vector<Offset> kept, Clos
 
 // ---- sweeping ----
 
+// After a start, the log does not know yet that a bound in its tail is committed.
+Offset TopicUpkeep::committed_bound() const {
+  return std::max(bounds_of(log_).tombstones_from, index_.sweep_bound());
+}
+
+bool TopicUpkeep::must_store_bound() const {
+  if (index_.sweep_bound()) return index_.sweep_bound() < committed_bound();
+  return compact_ && knows_all_bounds_ && shared_.link.level() >= FeatureLevel::k8;
+}
+
 // A sweep reads all that is kept. Waiting for half as many new events makes that a constant for each.
 // While events stream in, it waits for twice as many, since it would copy values that are soon replaced.
 // Few events can replace many bytes, so a sweep is also due once half of the disk may be garbage.
 bool TopicUpkeep::is_sweep_due() const {
   const Offset indexed_to = index_.indexed_to();
-  const Offset tombstones_from = bounds_of(log_).tombstones_from;
+  const Offset tombstones_from = committed_bound();
   if (!compact_ || indexed_to < tombstones_from || indexed_to < swept_end_) return false;
   if (lacked_room_) return shared_.now() - swept_at_ >= kSweepForRoomEvery;
   const std::uint64_t fresh = indexed_to.value() - swept_end_.value();
@@ -185,7 +202,7 @@ bool TopicUpkeep::is_sweep_due() const {
 }
 
 void TopicUpkeep::begin_sweep() {
-  sweep_ = {bounds_of(log_).tombstones_from, index_.indexed_to(),
+  sweep_ = {committed_bound(), index_.indexed_to(),
             EntitySizes(shared_.logs.log_options().stretch_bytes)};
   indexed_meanwhile_.clear();
   has_missed_events_ = false;

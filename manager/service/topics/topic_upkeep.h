@@ -28,6 +28,9 @@ class TopicUpkeep {
 
   // Until this is called, every event counts as needed that retention has not dropped.
   void set_compact() { compact_ = true; }
+  // Call it when the log has taken all that the copy has stored. It then knows of each bound to which
+  // a sweep may have begun before the start.
+  void note_tail_is_applied() { knows_all_bounds_ = true; }
   // Call it every second or sooner.
   void go_on();
   // The last tombstone of each stretch that the last sweep has kept, oldest first.
@@ -63,6 +66,8 @@ class TopicUpkeep {
   [[nodiscard]] bool has_room_for(const Stretch& stretch, std::uint64_t kept_bytes) const;
   void collect(const Stretch& stretch, std::vector<Offset> kept, Closure then);
 
+  [[nodiscard]] Offset committed_bound() const;
+  [[nodiscard]] bool must_store_bound() const;
   [[nodiscard]] bool is_sweep_due() const;
   void begin_sweep();
   void sweep_next();
@@ -79,6 +84,7 @@ class TopicUpkeep {
   PayloadLog& log_;
   EntityIndex& index_;
   bool compact_ = false;
+  bool knows_all_bounds_ = false;
   bool indexing_ = false;
   bool collecting_ = false;
   MonoTime not_before_{};

@@ -13,27 +13,34 @@
 namespace baton::manager {
 namespace {
 
-// Both kinds of record are two numbers.
-using NumberPair = std::pair<std::uint64_t, std::uint64_t>;
+// Both kinds of record are two numbers. That of the progress may have a third, which is left out if it is 0.
+struct Numbers {
+  std::uint64_t first = 0;
+  std::uint64_t second = 0;
+  std::uint64_t third = 0;
 
-void put_pair(const std::string& key, NumberPair numbers, KvBatch& changes) {
+  friend auto operator<=>(const Numbers&, const Numbers&) = default;
+};
+
+void put_numbers(const std::string& key, Numbers numbers, KvBatch& changes) {
   std::string body;
   ByteWriter out(body);
   out.varint(numbers.first);
   out.varint(numbers.second);
+  if (numbers.third != 0) out.varint(numbers.third);
   changes.put(key, seal_record(key, kEntityVersion, body));
 }
 
-Result<NumberPair> open_pair(std::string_view key, std::string_view record) {
+Result<Numbers> open_numbers(std::string_view key, std::string_view record) {
   BATON_ASSIGN_OR_RETURN(const std::string_view body,
                          open_record(key, record, kEntityVersion, "the index of a topic"));
   ByteReader in(body);
-  return NumberPair{in.varint(), in.varint()};
+  return Numbers{in.varint(), in.varint(), in.remaining() > 0 ? in.varint() : 0};
 }
 
-Result<NumberPair> get_pair(const KvStore& store, const std::string& key) {
+Result<Numbers> get_numbers(const KvStore& store, const std::string& key) {
   BATON_ASSIGN_OR_RETURN(const std::string record, store.get(key));
-  return open_pair(key, record);
+  return open_numbers(key, record);
 }
 
 }  // namespace
@@ -51,7 +58,7 @@ struct EntityIndex::Scan {
         next = key;
         return false;
       }
-      const Result<NumberPair> stored = open_pair(key, record);
+      const Result<Numbers> stored = open_numbers(key, record);
       is_intact = stored.ok();
       if (stored.ok()) digest->add(key.substr(prefix), Offset(stored.value().first));
       return stored.ok();
@@ -70,12 +77,13 @@ struct EntityIndex::Scan {
 EntityIndex::EntityIndex(Worker& worker, KvStore& store, ShardId shard)
     : worker_(worker), store_(store), shard_(shard) {
   // Without this record it is built again.
-  if (const Result<NumberPair> stored = get_pair(store_, entity_key(shard_, {})); stored.ok())
-    queued_ = progress_ = {Offset(stored.value().first), Offset(stored.value().second)};
+  if (const Result<Numbers> stored = get_numbers(store_, entity_key(shard_, {})); stored.ok())
+    queued_ = progress_ = {Offset(stored.value().first), Offset(stored.value().second),
+                           Offset(stored.value().third)};
 }
 
 Result<Newest> EntityIndex::get(const std::string& entity) const {
-  const Result<NumberPair> stored = get_pair(store_, entity_key(shard_, entity));
+  const Result<Numbers> stored = get_numbers(store_, entity_key(shard_, entity));
   if (stored.ok()) return Newest{Offset(stored.value().first), stored.value().second != 0};
   if (stored.status().code() == ErrorCode::kNotFound) return Newest();
   return stored.status();
@@ -114,20 +122,20 @@ void EntityIndex::continue_scan(const std::shared_ptr<Scan>& scan) {
 }
 
 void EntityIndex::add(const EventRange& range, Done done) {
-  std::vector<std::pair<std::string, NumberPair>> events;
+  std::vector<std::pair<std::string, Numbers>> events;
   events.reserve(range.events.size());
   for (const StoredEvent& event : range.events)
-    events.emplace_back(event.entity(), NumberPair{event.offset.value(), event.deleted()});
+    events.emplace_back(event.entity(), Numbers{event.offset.value(), event.deleted()});
   auto fill = [this, events = std::move(events)](KvBatch& changes) mutable {
     std::ranges::sort(events);  // The newest event of an entity comes last.
     for (std::size_t i = 0; i < events.size(); ++i) {
       const auto& [entity, numbers] = events[i];
       if (i + 1 == events.size() || events[i + 1].first != entity)
-        put_pair(entity_key(shard_, entity), numbers, changes);
+        put_numbers(entity_key(shard_, entity), numbers, changes);
     }
     return Status();
   };
-  run(std::move(fill), {range.next, queued_.swept_to}, std::move(done));
+  run(std::move(fill), {range.next, queued_.swept_to, queued_.sweep_bound}, std::move(done));
 }
 
 void EntityIndex::forget(const std::vector<StoredEvent>& tombstones, Done done) {
@@ -144,13 +152,17 @@ void EntityIndex::forget(const std::vector<StoredEvent>& tombstones, Done done) 
 }
 
 void EntityIndex::set_swept_to(Offset offset, Done done) {
-  run({}, {queued_.indexed_to, offset}, std::move(done));
+  run({}, {queued_.indexed_to, offset, queued_.sweep_bound}, std::move(done));
+}
+
+void EntityIndex::set_sweep_bound(Offset offset, Done done) {
+  run({}, {queued_.indexed_to, queued_.swept_to, offset}, std::move(done));
 }
 
 bool EntityIndex::rebuild() {
   if (std::exchange(rebuilt_, true)) return false;
   progress_.indexed_to = Offset(1);
-  run({}, {Offset(1), queued_.swept_to}, [](const Status&) {});
+  run({}, {Offset(1), queued_.swept_to, queued_.sweep_bound}, [](const Status&) {});
   return true;
 }
 
@@ -160,7 +172,9 @@ void EntityIndex::run(std::function<Status(KvBatch&)> fill, Progress next, Done 
   worker_.run(gate_.job([this, outcome, next, fill = std::move(fill)] {
     KvBatch changes;
     if (fill) *outcome = fill(changes);
-    put_pair(entity_key(shard_, {}), {next.indexed_to.value(), next.swept_to.value()}, changes);
+    put_numbers(entity_key(shard_, {}),
+                {next.indexed_to.value(), next.swept_to.value(), next.sweep_bound.value()},
+                changes);
     if (outcome->ok()) *outcome = store_.write(changes);
   }),
               gate_.on_loop([this, outcome, next, was_rebuilt = rebuilt_, done = std::move(done)] {

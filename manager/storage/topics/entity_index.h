@@ -39,6 +39,8 @@ class EntityIndex {
   [[nodiscard]] Offset indexed_to() const { return progress_.indexed_to; }
   // The log has no value that a tombstone below this offset has deleted.
   [[nodiscard]] Offset swept_to() const { return progress_.swept_to; }
+  // A committed bound of the tombstones, above which no sweep has begun. Unset if that is not known.
+  [[nodiscard]] Offset sweep_bound() const { return progress_.sweep_bound; }
 
   // Gives one for each entity. Fails with data_loss if the index is damaged.
   void find(std::vector<std::string> entities,
@@ -54,6 +56,7 @@ class EntityIndex {
   // Forgets the entities whose newest event is still one of these.
   void forget(const std::vector<StoredEvent>& tombstones, Done done);
   void set_swept_to(Offset offset, Done done);
+  void set_sweep_bound(Offset offset, Done done);
   // Begins again at the first offset. Returns false if it has done so before in this process.
   bool rebuild();
 
@@ -61,6 +64,7 @@ class EntityIndex {
   struct Progress {
     Offset indexed_to{1};
     Offset swept_to{1};
+    Offset sweep_bound{};
   };
 
   struct Scan;

@@ -215,6 +215,27 @@ TEST_CASE("an entity is forgotten with its tombstone, unless it has come back") 
   CHECK(rig.values(index, {"back"}) == Numbers{3});
 }
 
+TEST_CASE("the index keeps the bound of the sweeps, which is unknown until it is set") {
+  TopicRig rig;
+  rig.publish("k", "v");
+  std::optional<EntityIndex> index(std::in_place, rig.worker(), rig.store(), rig.shard());
+  const auto reopen = [&] {
+    rig.settle();
+    index.emplace(rig.worker(), rig.store(), rig.shard());
+  };
+  index->set_swept_to(Offset(2), must_succeed);
+  reopen();
+  CHECK_FALSE(index->sweep_bound());
+
+  index->set_sweep_bound(Offset(7), must_succeed);
+  index->add(rig.events(1, 2), must_succeed);
+  index->set_swept_to(Offset(3), must_succeed);
+  REQUIRE(index->rebuild());
+  reopen();
+  CHECK(index->sweep_bound() == Offset(7));
+  CHECK(index->swept_to() == Offset(3));
+}
+
 TEST_CASE("a digest has every entity of its topic, unless they are too many or one is damaged") {
   constexpr std::uint64_t kEntities = 17'000;  // more than one step reads
   TopicRig rig;

@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "manager/storage/topics/topic_log.h"
 #include "tests/unit/manager/service/cluster_world.h"
 
 namespace catch_up_test {
@@ -133,6 +134,42 @@ TEST_CASE("a copy that has missed an expired tombstone is erased and fetched ane
   world.until_has(world.follower, 4);
   CHECK(world.read(1) == "not_found");
   CHECK(world.read(2) == "kept");
+}
+
+TEST_CASE("a bound that is not committed does not keep a new leader from filling its majority") {
+  World world(/*compact=*/true);
+  world.kill(world.follower);
+  world.publish({{.entity = "a"}, {.payload = World::padded("survivor"), .entity = "a"}});
+  world.collect(world.log(world.founder), Offset(1), {Offset(2)});
+  world.run_for(1500ms);
+  world.kill(world.third);
+  world.parts(world.founder)
+      .shard_copies.leading(world.topic_shard())
+      ->append_result(record_of(world.topic_shard(), {.tombstones_from = Offset(3)}));
+  world.run_for(100ms);
+  world.kill(world.founder);
+  world.start(world.founder);
+  world.start(world.follower);
+  world.publish({{.payload = "later", .entity = "b"}});
+  world.until_has(world.follower, 3);
+  CHECK(world.read(2) == "survivor");
+}
+
+TEST_CASE("a copy finishes a sweep that a crash has cut short, even without a leader") {
+  ManagerOptions options;
+  options.tombstone_life = 100ms;
+  World world(/*compact=*/true, options);
+  world.publish_stretches({"deleted", "kept"});
+  world.publish({{.entity = "deleted", .deleted = true}});
+  world.publish_stretches({"later"});
+  world.until([&] { return world.log(world.follower).sweep_bound() > Offset(3); }, 10us);
+  for (const char* name : {"m1", "m2", "m3"}) world.kill(name);
+  world.start(world.follower);
+  world.until_has(world.follower, 4);
+  REQUIRE(bounds_of(world.log(world.follower)).tombstones_from <= Offset(3));
+  REQUIRE(world.log(world.follower).swept_to() <= Offset(3));
+  world.until([&] { return world.log(world.follower).swept_to() > Offset(3); });
+  CHECK(world.read(3) == "not_found");
 }
 
 TEST_CASE("a damaged record is fetched from whichever copy has it intact, while the read waits") {
