@@ -371,3 +371,17 @@ def test_a_replay_that_takes_another_branch_is_named_in_a_warning(rig, caplog):
 
     rig.result(handler)
     assert "ends without having replayed 'apologise'" in caplog.text
+
+
+def test_the_steps_that_a_pool_drops_after_a_failure_are_no_other_branch(rig, caplog):
+    def handler(job):
+        with ThreadPoolExecutor(1) as pool:
+            failing = pool.submit(job.step, "fails", lambda: 1 / 0, attempts=1)
+            if not rig.seen:  # Whether a pool gets to its next step before that is cancelled differs in a replay.
+                pool.submit(job.step, "next", lambda: rig.seen.append("next"))
+        assert isinstance(failing.exception(), StepFailed)
+        job.sleep("nap", "1h")
+
+    run = rig.run(handler)
+    run.result()
+    assert (rig.seen, "without having replayed" in caplog.text) == (["next"], False)

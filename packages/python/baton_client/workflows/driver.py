@@ -93,6 +93,10 @@ class Driver:
             self._stir(caller)
             self._changed.notify()
 
+    @property
+    def has_other_threads(self) -> bool:
+        return bool(self._other_threads)
+
     def has_yet_to_start(self, name: str) -> bool:
         with self._changed:
             return self._agenda.is_open(name) and name not in self._started

@@ -276,7 +276,8 @@ class Workflow(Flow):
     def _warn_of_skipped_calls(self) -> None:
         """A timer, the clock or a query can make a replay take another branch. So can new code or a redrive, which is no mistake."""
         skipped = next((name for name in self._entries if name not in self._agenda.called_at), None)
-        if skipped and not self._inbox.answer["redrives"]:
+        is_dropped_by_pool = self._driver.has_other_threads and (self._agenda.has_seen_failure or self._agenda.has_seen_cancel)
+        if skipped and not (self._inbox.answer["redrives"] or is_dropped_by_pool):
             self._warn(f"ends without having replayed {skipped!r}. Unless its code has changed, a replay has taken another branch: "
                        "put what decides a branch into a step, and limit a call by its timeout=")
 
