@@ -74,6 +74,11 @@ class RaftGroup final : private RaftMesh::Group {
   // The last entry that is committed and on this disk.
   [[nodiscard]] Lsn usable() const { return std::min(commit_, store_->stored()); }
   [[nodiscard]] Lsn committed() const { return commit_; }
+  // Returns true if all that this member and its leader have in their logs is usable here.
+  [[nodiscard]] bool is_level() const {
+    return leader() && !needs_snapshot() && usable() == store_->last().index &&
+           (leads() || usable() >= leader_.last);
+  }
   // Returns true if the group is so idle that it does without heartbeats of its own.
   [[nodiscard]] bool is_quiet() const {
     return leads() ? leadership_->is_quiet() : leader_.id && leader_.quiet_until;
@@ -160,6 +165,7 @@ class RaftGroup final : private RaftMesh::Group {
     bool needs_snapshot = false;
     bool dropped_entries = false;  // for lack of room, since the last answer
     Lsn keep_from;
+    Lsn last;
     // The leader's last entry at the first contact. Storing that ends this member's doubt.
     std::optional<Lsn> doubt_until;
   };

@@ -50,6 +50,7 @@ void RaftGroup::on_append(MemberId from, const v1::RaftAppend& append,
   leader_.read_request = append.read_request();
   leader_.behind = append.behind();
   leader_.keep_from = Lsn(append.keep_from());
+  leader_.last = Lsn(append.last());
   trusts_tail_ = false;
   if (store_->doubtful() && !leader_.doubt_until) leader_.doubt_until = Lsn(append.last());
 

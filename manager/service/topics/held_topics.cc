@@ -63,8 +63,8 @@ void HeldTopics::review() {
     // After a restore, the id may have gone to another topic.
     if (topic != nullptr && !held.policy.is_placed()) topic = nullptr;
     if (topic != nullptr && topic->settings.compact()) held.upkeep.set_compact();
-    if (held.copy.log().durable_lsn() == held.copy.group().store().last().index)
-      held.upkeep.note_tail_is_applied();
+    if (held.copy.group().is_level() && held.copy.log().durable_lsn() == held.copy.group().usable())
+      held.upkeep.note_log_is_level();
     follow_term(held);
     held.upkeep.go_on();
     if (held.leads) held.leads->review(topic);

@@ -130,12 +130,7 @@ void TopicUpkeep::collect_next() {
       return collect(*stretch, kept_offsets(log_, stretch->from, stretch->to, kAllOffsets),
                      [this] { collect_next(); });
   }
-  if (must_store_bound()) {
-    return index_.set_sweep_bound(committed_bound(), unless_failed(collecting_, [this] {
-                                    log_.set_sweep_bound(index_.sweep_bound());
-                                    collect_next();
-                                  }));
-  }
+  if (must_store_bound()) return store_bound();
   if (is_sweep_due()) begin_sweep();
 }
 
@@ -182,6 +177,19 @@ Offset TopicUpkeep::committed_bound() const {
 bool TopicUpkeep::must_store_bound() const {
   if (index_.sweep_bound()) return index_.sweep_bound() < committed_bound();
   return compact_ && knows_all_bounds_ && shared_.link.level() >= FeatureLevel::k8;
+}
+
+// A sweep after a start needs the stretches below the bound, so their records must be durable first.
+void TopicUpkeep::store_bound() {
+  const Offset bound = committed_bound();
+  if (bound > Offset(1)) {
+    const StretchRecord* last = log_.stretches().find(Offset(bound.value() - 1));
+    if (last == nullptr || !(last->empty() || log_.closed_stretch(last->first))) return;
+  }
+  index_.set_sweep_bound(bound, unless_failed(collecting_, [this] {
+                           log_.set_sweep_bound(index_.sweep_bound());
+                           collect_next();
+                         }));
 }
 
 // A sweep reads all that is kept. Waiting for half as many new events makes that a constant for each.

@@ -28,9 +28,10 @@ class TopicUpkeep {
 
   // Until this is called, every event counts as needed that retention has not dropped.
   void set_compact() { compact_ = true; }
-  // Call it when the log has taken all that the copy has stored. It then knows of each bound to which
-  // a sweep may have begun before the start.
-  void note_tail_is_applied() { knows_all_bounds_ = true; }
+  // Call it when the log has taken all that the leader has. It then knows of each bound to which its
+  // stretches may have been swept, before the start or by a copy that has sent them. A log without
+  // events does not count, because it can still be filled with such stretches (catch_up.h).
+  void note_log_is_level() { knows_all_bounds_ |= log_.next_offset() > Offset(1); }
   // Call it every second or sooner.
   void go_on();
   // The last tombstone of each stretch that the last sweep has kept, oldest first.
@@ -68,6 +69,7 @@ class TopicUpkeep {
 
   [[nodiscard]] Offset committed_bound() const;
   [[nodiscard]] bool must_store_bound() const;
+  void store_bound();
   [[nodiscard]] bool is_sweep_due() const;
   void begin_sweep();
   void sweep_next();

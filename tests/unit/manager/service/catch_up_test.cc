@@ -155,6 +155,22 @@ TEST_CASE("a bound that is not committed does not keep a new leader from filling
   CHECK(world.read(2) == "survivor");
 }
 
+TEST_CASE("a copy that is filled stores no bound below that of the stretches which it is sent") {
+  ManagerOptions options;
+  options.tombstone_life = 100ms;
+  World world(/*compact=*/true, options);
+  world.run_for(2s);
+  world.kill(world.follower);
+  world.publish_stretches({"deleted", "kept"});
+  world.publish({{.entity = "deleted", .deleted = true}});
+  world.publish_stretches({"later"});
+  world.until([&] { return world.log(world.founder).swept_to() > Offset(3); });
+  world.start_follower_late();
+  world.until_has(world.follower, 0);
+  world.until([&] { return bool(world.log(world.follower).sweep_bound()); });
+  CHECK(world.log(world.follower).sweep_bound() > Offset(3));
+}
+
 TEST_CASE("a copy finishes a sweep that a crash has cut short, even without a leader") {
   ManagerOptions options;
   options.tombstone_life = 100ms;
