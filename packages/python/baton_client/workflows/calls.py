@@ -6,7 +6,7 @@ import asyncio
 import gc
 import queue
 import threading
-from collections.abc import Callable, Container, Coroutine, Iterator, Sequence
+from collections.abc import Callable, Container, Coroutine, Iterator, Mapping, Sequence
 from contextlib import suppress
 from contextvars import copy_context
 from dataclasses import dataclass, field
@@ -119,7 +119,7 @@ def find_timed_wait(loop: asyncio.AbstractEventLoop, tasks: Container[object]) -
     return None
 
 
-def _arguments_of(coroutine: object, function: Callable[..., Any]) -> Any:
+def _arguments_of(coroutine: object, function: Callable[..., Any]) -> Mapping[str, Any] | None:
     """Returns None unless the coroutine is an unfinished call of this function."""
     frame = getattr(coroutine, "cr_frame", None)
     return frame.f_locals if frame and frame.f_code is function.__code__ else None
