@@ -1,5 +1,6 @@
 """Real centers with a small --memory-max refuse a backlog, let work go on, and take tasks again afterwards."""
 import json
+import operator
 
 import pika
 import pytest
@@ -34,6 +35,15 @@ def await_refusal(manager, center):
 
 def await_room(cluster):
     await_condition(lambda: send(cluster.managers[0])[0] == 201, PATIENCE, "tasks are accepted")
+
+
+def cause_snapshot(cluster, centers):
+    """Waits for all of the centers, because one that is stopped with a snapshot outstanding writes it after its start."""
+    def counts():
+        return [metrics(center.http)["baton_ledger_snapshots_total"] for center in centers]
+    before = counts()
+    send_batch(cluster, 50)
+    await_condition(lambda: all(map(operator.gt, counts(), before)), PATIENCE, "the centers have saved a snapshot")
 
 
 @pytest.mark.cluster(managers=1, amqp=True)
@@ -99,13 +109,11 @@ def test_the_center_with_the_least_memory_decides_whoever_leads(cluster):
 def test_a_center_has_no_say_until_it_has_caught_up(cluster):
     manager, away = cluster.managers[0], cluster.group.followers()[0]
     back_up(cluster, away)
-    leader = cluster.group.leader()
-    snapshots = metrics(leader.http)["baton_ledger_snapshots_total"]
-    while metrics(leader.http)["baton_ledger_snapshots_total"] < snapshots + 10:
-        send_batch(cluster, 50)
+    others = [center for center in cluster.centers if center is not away]
+    for _ in range(10):
+        cause_snapshot(cluster, others)
     go_back(away)
     # The others write no more snapshots, and cannot read those that they have.
-    others = [center for center in cluster.centers if center is not away]
     for center in others:
         set_flag(center, "--snapshot-log-bytes", "64MiB")
         center.restart()
