@@ -40,6 +40,14 @@ def integration(name: str, minutes: float, about: str, patterns: str, covers: st
                  " ".join([covers, "tests/harness", *{str(Path(path).parent) for path in paths}]))
 
 
+def package_suites(name: str, runtimes: str, covers: str, python: str = PYTHON) -> list[Suite]:
+    """The packages' own tests are three long cases of one file, which would otherwise run one after the other."""
+    return [integration(f"packages/{name}", 8, f"Both client packages on {runtimes}.",
+                        "packages -packages/own", covers, RUNTIMES, packages="lint", python=python),
+            integration(f"packages/own-{name}", 8, f"The tests that both client packages bring along, on {runtimes}.",
+                        "packages/own", covers, RUNTIMES, packages="lint", options="-n2 --dist=load", python=python)]
+
+
 def under_asan(suite: Suite) -> Suite:
     """Leaves out the cases that need the speed or the memory use of an optimised build, or a library without sanitizers."""
     without = "crowd_test.py or crowds_test.py or pool_test.py or memory_test.py or under_full_load or works_with_gcc"
@@ -169,8 +177,7 @@ REAL_DAEMONS = [
     integration("outbox", 3, "The outbox in a real PostgreSQL.", "outbox", "programs packages", RUNTIMES, OLD_RELEASES),
     integration("amqp/protocol", 4, "AMQP with pika and Celery, at Baton and at RabbitMQ.",
                 "amqp -amqp/clients -amqp/current_celery", "gateway client", RABBITMQ),
-    integration("packages/system", 12, "Both client packages on this machine's runtimes.",
-                "packages", "packages gateway", RUNTIMES, packages="lint"),
+    *package_suites("system", "this machine's runtimes", "packages gateway"),
     integration("manual/applications", 6, "The README and the guides for programmers, typed as printed.",
                 "manual -manual/cluster -manual/deploy -manual/upgrading", MANUAL, RABBITMQ, packages="archive package"),
     integration("manual/operations", 5, "The guides and runbooks for operators, typed as printed.",
@@ -199,10 +206,8 @@ OTHER_CLIENTS = [
                 "frameworks/js", "packages/js docs/guides/frameworks.md tests/integration/frameworks"),
     integration("shop", 2, "The example application, from its one command and as a copy.", "shop", "examples packages",
                 packages="wheel", options="-n0"),
-    integration("packages/oldest", 12, "Both client packages on the oldest Python and Node.js.",
-                "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/oldest-node/bin:$PATH {PYTHON}"),
-    integration("packages/newest", 12, "Both client packages on the newest Python and Node.js.",
-                "packages", "packages", RUNTIMES, packages="lint", python=f"PATH={CONDA}/newest-runtimes/bin:$PATH python3"),
+    *package_suites("oldest", "the oldest Python and Node.js", "packages", f"PATH={CONDA}/oldest-node/bin:$PATH {PYTHON}"),
+    *package_suites("newest", "the newest Python and Node.js", "packages", f"PATH={CONDA}/newest-runtimes/bin:$PATH python3"),
 ]
 
 REHEARSALS = [

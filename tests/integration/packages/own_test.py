@@ -35,7 +35,7 @@ def check_passes(said: str, count: str) -> None:
     assert re.search(count, said), f"tests are missing:\n{said}"
 
 
-@pytest.mark.parametrize("files", [WORKER_TESTS, [f"--ignore={file}" for file in WORKER_TESTS]], ids=["workers", "others"])
+@pytest.mark.parametrize("files", [[f"--ignore={file}" for file in WORKER_TESTS], WORKER_TESTS], ids=["others", "workers"])
 def test_the_python_package_passes_its_tests(packages, files):
     check_passes(run_in(packages / "python", sys.executable, "-m", "pytest", "--capture=no", *files), r"= \d+ passed(?!.*skipped)")
 
