@@ -118,7 +118,8 @@ def test_a_stopping_worker_hands_over_between_two_steps(program):
     (program.folder / "enough").touch()
     program.work()
     assert run.result(PATIENCE) == 1
-    assert (numbers := program.notes("ran")) == [[number] for number in range(len(numbers))]
+    numbers = program.notes("ran")
+    assert numbers == [[number] for number in range(len(numbers))]
 
 
 @pytest.mark.parametrize("name, flags", [("plain", []), ("plain", ["--threads"]), ("awaiting", [])])

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import functools
+import inspect
 import json
 import re
 import threading
@@ -31,7 +32,7 @@ def drained(app, recorder):
         async def in_loop():
             return await handler(current_job())
 
-        function = in_loop if asyncio.iscoroutinefunction(handler) else lambda: handler(current_job())
+        function = in_loop if inspect.iscoroutinefunction(handler) else lambda: handler(current_job())
         run = app.task(name=f"task {len(recorder.sent)}", **options)(function).send()
         recorder.drain()
         return run
