@@ -35,7 +35,10 @@ withCluster("the recovery of a workflow", (it) => {
     });
     await once(proxy.listen(0, "127.0.0.1"), "listening");
     const world = newWorld(t, `http://127.0.0.1:${proxy.address().port}`);
-    t.after(() => proxy.close().closeAllConnections());
+    t.after(() => {
+      proxy.close();
+      proxy.closeAllConnections();
+    });
     return world;
   }
 
