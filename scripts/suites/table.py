@@ -42,9 +42,9 @@ def integration(name: str, minutes: float, about: str, patterns: str, covers: st
 
 def package_suites(name: str, runtimes: str, covers: str, python: str = PYTHON) -> list[Suite]:
     """The packages' own tests are three long cases of one file, which would otherwise run one after the other."""
-    return [integration(f"packages/{name}", 8, f"Both client packages on {runtimes}.",
+    return [integration(f"packages/{name}", 12, f"Both client packages on {runtimes}.",
                         "packages -packages/own", covers, RUNTIMES, packages="lint", python=python),
-            integration(f"packages/own-{name}", 8, f"The tests that both client packages bring along, on {runtimes}.",
+            integration(f"packages/own-{name}", 12, f"The tests that both client packages bring along, on {runtimes}.",
                         "packages/own", covers, RUNTIMES, packages="lint", options="-n2 --dist=load", python=python)]
 
 
