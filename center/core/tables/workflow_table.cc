@@ -14,6 +14,11 @@ std::size_t bytes_of_message(const Arrival& message) {
 
 }  // namespace
 
+const WorkflowRow& WorkflowTable::look_up(TaskId task) const {
+  const WorkflowRow* row = rows.find(task);
+  return row == nullptr ? kBlank : *row;
+}
+
 std::uint64_t WorkflowTable::piece_bytes(TaskId task) const {
   std::uint64_t bytes = 0;
   for (const Piece& piece : (*this)[task].pieces) bytes += piece.place.bytes;

@@ -52,11 +52,9 @@ class WorkflowTable {
     bool has_name = false;
   };
 
-  // Returns a blank row if the task has none.
-  const WorkflowRow& operator[](TaskId task) const {
-    const WorkflowRow* row = rows.empty() ? nullptr : rows.find(task);
-    return row == nullptr ? kBlank : *row;
-  }
+  // Returns a blank row if the task has none. Every claim and ack asks several times, so the test for
+  // an empty table must stay small enough to be inlined.
+  const WorkflowRow& operator[](TaskId task) const { return rows.empty() ? kBlank : look_up(task); }
   [[nodiscard]] std::uint64_t piece_bytes(TaskId task) const;
   // Returns the task's piece at this place, or null. With a token, only that claim's pieces count.
   [[nodiscard]] const Piece* find_piece(TaskId task, ShardId shard, Lsn lsn,
@@ -93,6 +91,8 @@ class WorkflowTable {
 
  private:
   static inline const WorkflowRow kBlank{};
+
+  [[nodiscard, gnu::noinline]] const WorkflowRow& look_up(TaskId task) const;
 
   PagedMap<MessageKey, Arrival> messages_;
   PagedSet<MessageId> ids_;

@@ -17,7 +17,7 @@ void forget_life(Tables& tables, TaskId task) {
   if (!tables.families.kept.empty())
     release_children(tables, task, tables.counters.newest_token().next());
   if (!tables.signals.empty()) tables.signals.forget(task);
-  tables.workflows.end(task);
+  if (!tables.workflows.rows.empty()) tables.workflows.end(task);
   tables.keys.release(task);
   if (!tables.progress.empty()) tables.progress.erase(task);
   if (!tables.families.families.empty()) tables.families.families.erase(task);

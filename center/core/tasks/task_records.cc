@@ -70,7 +70,7 @@ void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {
     work.see_payloads_freed(task, 1, payload_bytes(tables, task));
   if (!tables.checkpoints.empty() && has_steps(tables, task)) tables.checkpoints.erase(task);
   if (state == TaskState::kVoid) tables.signals.forget(task);
-  tables.workflows.forget(task);
+  if (!tables.workflows.rows.empty()) tables.workflows.forget(task);
   forget_reason(tables, task);
   if (const Origin* origin = tables.origins.empty() ? nullptr : tables.origins.find(task)) {
     tables.families.children.erase({origin->parent, task});
