@@ -47,6 +47,7 @@ add_library(baton_client STATIC
   consumer/session_lines.cc
   consumer/session_wire.cc
   admin/state_choice.cc
+  admin/task_calls.cc
   admin/task_search.cc
   threads.cc
   topics/publisher.cc

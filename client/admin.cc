@@ -112,6 +112,18 @@ void Admin::checkpoint_piece(TaskId, std::uint64_t, Token, Duration, Callback<st
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read workflows"));
 }
 
+void Admin::list_types(TypeFilter, Duration, Callback<TypePage> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list types"));
+}
+
+void Admin::announce_worker(std::string, std::optional<WorkerProfile>, Duration, Done done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot announce a worker"));
+}
+
+void Admin::show_status(Duration, Callback<StatusReport> done) {
+  done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot show the status"));
+}
+
 Result<TaskState> Admin::signal(TaskId id, Signal sent, Duration timeout) {
   return wait_for<TaskState>(
       [&](auto done) { signal(id, std::move(sent), timeout, std::move(done)); });
@@ -499,6 +511,15 @@ Result<CenterInfo> Admin::set_repair_after(Millis repair_after, Duration timeout
 Result<CenterInfo> Admin::set_finished_max(std::uint64_t finished_max, Duration timeout) {
   return wait_for<CenterInfo>(
       [&](auto done) { set_finished_max(finished_max, timeout, std::move(done)); });
+}
+
+Result<TypePage> Admin::list_types(TypeFilter filter, Duration timeout) {
+  return wait_for<TypePage>(
+      [&](auto done) { list_types(std::move(filter), timeout, std::move(done)); });
+}
+
+Result<StatusReport> Admin::show_status(Duration timeout) {
+  return wait_for<StatusReport>([&](auto done) { show_status(timeout, std::move(done)); });
 }
 
 }  // namespace baton::client

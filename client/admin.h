@@ -59,7 +59,8 @@ class Admin {
   // Explains why the task is in its current state.
   virtual void explain_task(TaskId task, Duration timeout, Callback<Explanation> done) = 0;
   // Returns a page of the queue's tasks in `state`. TaskState::kNone selects all states. The page
-  // is empty only if no task is left, or if searching for the filter's matches took all of `timeout`.
+  // is empty only if no task is left, if searching for the filter's matches took all of `timeout`, or
+  // if the filter has `where`.
   virtual void list_tasks(std::string queue, TaskState state, TaskFilter filter,
                           std::uint32_t limit, std::string cursor, Duration timeout,
                           Callback<TaskPage> done) = 0;
@@ -237,6 +238,14 @@ class Admin {
   // Returns the checkpoint from `offset` to the end of the piece that has this byte, and nothing past its end.
   virtual void checkpoint_piece(TaskId task, std::uint64_t offset, Token token, Duration timeout,
                                 Callback<std::string> done);
+  // Returns the task types that are among the 200 most active or that a worker knows, with their figures.
+  virtual void list_types(TypeFilter filter, Duration timeout, Callback<TypePage> done);
+  // Tells the cluster what the worker with this consumer name is, or without a profile that it is leaving.
+  // The cluster remembers a profile for 35 s, so repeat the call every 10 s.
+  virtual void announce_worker(std::string name, std::optional<WorkerProfile> profile,
+                               Duration timeout, Done done);
+  // Returns what needs attention. A manager answers this even while it reaches no center.
+  virtual void show_status(Duration timeout, Callback<StatusReport> done);
 
   // Blocking versions of the calls above. Do not use them from a callback.
   Result<TaskInfo> task(TaskId task, Duration timeout);
@@ -305,6 +314,8 @@ class Admin {
   Status drain_manager(std::string name, bool cancel, Duration timeout);
   Result<CenterInfo> set_repair_after(Millis repair_after, Duration timeout);
   Result<CenterInfo> set_finished_max(std::uint64_t finished_max, Duration timeout);
+  Result<TypePage> list_types(TypeFilter filter, Duration timeout);
+  Result<StatusReport> show_status(Duration timeout);
 
  protected:
   Admin() = default;

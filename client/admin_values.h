@@ -18,8 +18,9 @@ namespace baton::client {
 
 struct TaskPage {
   std::vector<TaskInfo> tasks;
-  std::string next;         // cursor of the next page; empty at the end
-  std::uint64_t index = 0;  // the ledger index at which the page was read
+  std::string next;                           // cursor of the next page; empty at the end
+  std::uint64_t index = 0;                    // the ledger index at which the page was read
+  std::optional<SearchProgress> search = {};  // set if the filter has `where`
 };
 
 struct TaskContent {

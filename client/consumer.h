@@ -75,6 +75,9 @@ struct NackOptions {
   // The work crashed or was stopped, so nobody knows what it did. From feature level 7, a queue with
   // on_uncertain=hold then holds the task.
   bool cut_off = false;
+  // What this failure has in common with others of the same cause, such as the exception's class. Dead
+  // tasks are grouped by it. UTF-8, truncated to 200 bytes, and ignored below feature level 8.
+  std::string fingerprint = {};
 };
 
 struct AckOptions {

@@ -26,7 +26,7 @@ install(EXPORT baton NAMESPACE baton:: DESTINATION "${package}" FILE baton-targe
 install(FILES baton.h DESTINATION "${include}" COMPONENT client)
 install(FILES admin.h admin_values.h client.h consumer.h events.h metrics.h producer.h schedules.h task_state.h topics.h
   DESTINATION "${include}/client" COMPONENT client)
-foreach(header agent_values check error_cause ids ledger_enums limits list_values log_values protocol_enums queue_settings schedule_values status status_macros task_options task_signal task_state time workflow_values)
+foreach(header agent_values application_values check error_cause ids ledger_enums limits list_values log_values protocol_enums queue_settings schedule_values status status_macros task_options task_signal task_state time workflow_values)
   install(FILES "${PROJECT_SOURCE_DIR}/common/base/${header}.h" DESTINATION "${include}/common/base" COMPONENT client)
 endforeach()
 

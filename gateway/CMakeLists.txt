@@ -13,7 +13,6 @@ add_library(baton_http STATIC
   http/request_reader.cc
   http/site.cc
   http/api/input.cc
-  http/api/json_reader.cc
   http/api/acts.cc
   http/api/inbox.cc
   http/api/claim_operations.cc

@@ -88,6 +88,9 @@ class Ledger {
   [[nodiscard]] Result<TaskPage> list_newest(std::string_view queue, TaskState state,
                                              const TaskFilter& filter, std::string_view cursor,
                                              std::size_t limit, const Sees& sees = {}) const;
+  // Lists those of `filter.tasks` that match, in their order. The other arguments are as above.
+  [[nodiscard]] TaskPage list_chosen(std::string_view queue, TaskState state,
+                                     const TaskFilter& filter, const Sees& sees = {}) const;
   // Lists consumers by session id. Pages and errors are as for list_newest().
   [[nodiscard]] Result<ConsumerPage> list_consumers(std::string_view cursor, std::size_t limit,
                                                     const Sees& sees = {}) const;

@@ -173,11 +173,11 @@ Result<v1::HelloOk> ChannelService::on_hello(ConnectionId id, const v1::Hello& h
   answer.set_generation(position.generation.value());
   answer.set_index(position.index.value());
   for (const std::string_view feature :
-       {kBearerClaims,   kTaskSearch,  kEventFeed,    kRuns,         kAgents,
-        kFeatureLevels,  kInsight,     kCenters,      kCopies,       kUsers,
-        kTopicFrames,    kTaskHeaders, kSoftTimeouts, kPostponing,   kLookups,
-        kWorkflows,      kSchedules,   kMoves,        kBackups,      kTombstones,
-        kUnfinishedKeys, kRetention,   kUids,         kDeathNotices, kMessages}) {
+       {kBearerClaims, kTaskSearch,  kEventFeed,      kRuns,      kAgents,      kFeatureLevels,
+        kInsight,      kCenters,     kCopies,         kUsers,     kTopicFrames, kTaskHeaders,
+        kSoftTimeouts, kPostponing,  kLookups,        kWorkflows, kSchedules,   kMoves,
+        kBackups,      kTombstones,  kUnfinishedKeys, kRetention, kUids,        kDeathNotices,
+        kMessages,     kApplications}) {
     answer.add_feature(std::string(feature));
   }
   // Tell a manager that listens on all interfaces at which address it can be reached.

@@ -240,7 +240,9 @@ TaskResult read_task_result(const v1::Answer& answer, std::string_view payload) 
 
 TaskPage read_task_page(const v1::Answer& answer) {
   const v1::TaskPage& page = answer.tasks();
-  return {from_wire<std::vector<TaskInfo>>(page.task()), page.next(), answer.index()};
+  TaskPage read{from_wire<std::vector<TaskInfo>>(page.task()), page.next(), answer.index()};
+  if (page.has_search()) read.search = from_wire<SearchProgress>(page.search());
+  return read;
 }
 
 QueuePage read_queue_page(const v1::Answer& answer) {

@@ -323,6 +323,30 @@ void AdminFacade::list_tasks(std::string queue, TaskState state, TaskFilter filt
   });
 }
 
+void AdminFacade::list_types(TypeFilter filter, Duration timeout, Callback<TypePage> done) {
+  v1::Query query;
+  baton::to_wire(filter, query.mutable_type_list());
+  ask<TypePage>(std::move(query), timeout, std::move(done), [](const v1::Answer& answer) {
+    return baton::from_wire<TypePage>(answer.types());
+  });
+}
+
+void AdminFacade::announce_worker(std::string name, std::optional<WorkerProfile> profile,
+                                  Duration timeout, Done done) {
+  v1::Query query;
+  query.mutable_worker_announce()->set_name(std::move(name));
+  if (profile) baton::to_wire(*profile, query.mutable_worker_announce()->mutable_profile());
+  ask_for_ok(std::move(query), timeout, std::move(done));
+}
+
+void AdminFacade::show_status(Duration timeout, Callback<StatusReport> done) {
+  v1::Query query;
+  query.mutable_status_show();
+  ask<StatusReport>(std::move(query), timeout, std::move(done), [](const v1::Answer& answer) {
+    return baton::from_wire<StatusReport>(answer.report());
+  });
+}
+
 void AdminFacade::list_queues(std::string prefix, std::uint32_t limit, std::string cursor,
                               Duration timeout, Callback<QueuePage> done) {
   v1::Query query;

@@ -104,6 +104,10 @@ class AdminFacade final : public Admin {
                       Duration timeout, Callback<SchedulePage> done) override;
   void show_schedule(std::string name, std::uint32_t runs_max, Duration timeout,
                      Callback<ScheduleDetail> done) override;
+  void list_types(TypeFilter filter, Duration timeout, Callback<TypePage> done) override;
+  void announce_worker(std::string name, std::optional<WorkerProfile> profile, Duration timeout,
+                       Done done) override;
+  void show_status(Duration timeout, Callback<StatusReport> done) override;
 
  private:
   using OnSchedules = std::function<void(const Status&, const v1::SchedulePage&)>;

@@ -10,15 +10,9 @@
 #include <vector>
 
 #include "common/base/list_values.h"
+#include "common/base/text/reason_pattern.h"
 
 namespace baton::client {
-
-// Returns what similar reasons have in common. Numbers, also decimal and hexadecimal ones, times and
-// UUIDs become '#', except for exit codes and signals.
-std::string reason_pattern(std::string_view reason);
-
-// Returns a text that every reason with this pattern contains, by which the center can filter.
-std::string common_text(std::string_view pattern);
 
 class ReasonGroups {
  public:

@@ -23,7 +23,7 @@ class TaskSearcher : public std::enable_shared_from_this<TaskSearcher> {
   void on_page(Result<TaskPage> result) {
     if (!result.ok()) return on_error(result.status());
     TaskPage page = std::move(result).value();
-    TaskPage found{.tasks = {}, .next = std::move(page.next), .index = page.index};
+    TaskPage found{{}, std::move(page.next), page.index, std::move(page.search)};
     for (std::uint32_t i = 0; i < page.tasks.size(); ++i) {
       if (!search_.keeps(page.tasks[i])) continue;
       // Only the center can make a cursor, so ask it for a page that ends before the surplus.
@@ -31,7 +31,8 @@ class TaskSearcher : public std::enable_shared_from_this<TaskSearcher> {
         return read_on(i);
       found.tasks.push_back(std::move(page.tasks[i]));
     }
-    if (!found.tasks.empty() || found.next.empty() || found.next == cursor_)
+    // A search of the payloads shows its progress with each page.
+    if (!found.tasks.empty() || found.search || found.next.empty() || found.next == cursor_)
       return search_.done(std::move(found));
     cursor_ = std::move(found.next);
     index_ = found.index;

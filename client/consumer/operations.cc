@@ -5,6 +5,7 @@
 #include "common/base/limits.h"
 #include "common/base/task_signal.h"
 #include "common/base/text/utf8.h"
+#include "common/base/text/visible.h"
 
 namespace baton::client {
 namespace {
@@ -60,7 +61,8 @@ PendingOperation nack_operation(std::string reason, NackOptions options, Operati
   return {{.kind = OperationKind::kNack,
            .delay = options.delay,
            .dead = options.dead,
-           .cut_off = options.cut_off},
+           .cut_off = options.cut_off,
+           .fingerprint = std::string(utf8_cut(visible(options.fingerprint), kTaskTextBytesMax))},
           std::move(done),
           std::move(reason)};
 }

@@ -79,10 +79,13 @@ Permit permit_for(const v1::Query& r) {
     case Q::kTaskLog:        return {"read a log",           kLook,            kTask};
     case Q::kTaskList:       return looking("list tasks", r.task_list().queue(), kSomeQueue);
     case Q::kPastShow:       return looking("see the past", r.past_show().queue(), kAllQueues);
+    case Q::kTypeList:       return looking("list types", r.type_list().queue(), kSomeQueue);
     case Q::kQueueShow:      return reading("see a queue", kLook | kConsume | kOperate, r.queue_show().queue());
     case Q::kKeyFind:        return reading("find a task by its key", kLook | kProduce, r.key_find().queue());
     case Q::kDeathNoticeTake:
+    case Q::kWorkerAnnounce:
     case Q::kClaimCheck:     return {"consume",              kConsume, kSomeQueue};
+    case Q::kStatusShow:     return {"see the status",       kLook,    kSomeQueue};
     case Q::kQueueList:      return {"list queues",          kLook,    kSomeQueue};
     case Q::kConsumerList:   return {"list consumers",       kLook,    kSomeQueue};
     case Q::kExchangeList:   return {"list exchanges",       kLook,    kSomeQueue};

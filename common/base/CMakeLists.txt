@@ -5,6 +5,8 @@ add_library(baton_base STATIC
   hashes/crc32c.cc
   text/duration_text.cc
   error_cause.cc
+  error_groups.cc
+  field_match.cc
   ids.cc
   labels.cc
   limits.cc
@@ -21,6 +23,10 @@ add_library(baton_base STATIC
   schedule_values.cc
   status.cc
   strategies.cc
+  text/call_text.cc
+  text/json_reader.cc
+  text/json_string.cc
+  text/reason_pattern.cc
   text/subject_pattern.cc
   text/suggest.cc
   task_options.cc

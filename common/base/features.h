@@ -61,6 +61,9 @@ inline constexpr std::string_view kUids = "uids";
 inline constexpr std::string_view kDeathNotices = "death_notices";
 // Messages, requests to cancel, checkpoints in pieces, the query task_workflow and the option `over_limit`.
 inline constexpr std::string_view kMessages = "messages";
+// The queries type_list, worker_announce and status_show, lists by payload or id, the frame PEER_SEARCH and the
+// setting `keep_payload_bytes`.
+inline constexpr std::string_view kApplications = "applications";
 // The sender can read runs of deliveries, grants, acks, outcomes and payloads (wire_runs.h).
 inline constexpr std::string_view kRuns = "runs";
 

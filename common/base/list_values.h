@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "common/base/agent_values.h"
+#include "common/base/application_values.h"
 #include "common/base/ids.h"
 #include "common/base/task_options.h"
 #include "common/base/task_signal.h"
@@ -78,9 +79,27 @@ struct TaskInfo {
   std::string waits_at = {};            // The name that a suspended workflow has given its wait.
   std::uint32_t unread_messages = 0;
   bool cancel_requested = false;
+  std::string fingerprint = {};  // That of the nack which gave `reason`.
+  // If it is dead: at least that of all tasks that died before it. 0 if it died below feature level 8.
+  std::uint64_t death_stamp = 0;
+  Millis dead_for{0};  // With `death_stamp`.
 
   // Returns true if the task stands for an event that deletes its entity.
   [[nodiscard]] bool is_tombstone() const { return is_tombstone_task(tombstone, name); }
+};
+
+// Holds if a task's payload is JSON and has this field at any depth, or if the task has this header.
+struct FieldMatch {
+  std::string path;   // "customer", or with the objects around it: "order.customer"
+  std::string value;  // The content of a string, or a number, true, false or null.
+};
+
+// How far a search has come, with this page and all before it.
+struct SearchProgress {
+  std::uint64_t searched = 0;  // The number of payloads that were read.
+  std::uint32_t percent = 0;
+  WallTime back_to{};  // It has read the kept payloads that were stored since then. 0 if none.
+  std::vector<ShardId> unreachable_shards{};  // If there are any, the result is partial.
 };
 
 // Selects the tasks of a list. A field that is empty or 0 matches every task.
@@ -103,6 +122,10 @@ struct TaskFilter {
   std::string consumer = {};  // Name of the consumer or agent that holds the task.
   std::uint32_t priority = 0;
   bool retrying = false;  // As in TaskInfo.
+  // All must hold. The managers then search their payloads, newest first, and each page ends after
+  // about half a second, even if it is empty. To stop the search, ask for no further page.
+  std::vector<FieldMatch> where = {};
+  std::vector<TaskId> tasks = {};  // Only these, at most 1,000, in this order and in one page.
 };
 
 // Why a task is in its state. The numbers match ExplainCode in proto/broker.proto.
@@ -254,7 +277,8 @@ struct ConsumerInfo {
   std::vector<HeldTask> held;  // The 16 oldest claims.
   Millis silent{0};            // Lease time since its last sign of life.
   std::optional<AgentInfo> agent = {};
-  bool has_left = false;  // It ended its session itself, and was not lost.
+  bool has_left = false;                      // It ended its session itself, and was not lost.
+  std::optional<WorkerProfile> profile = {};  // Set if a worker of this name has announced itself.
 };
 
 struct ConsumerPage {

@@ -61,6 +61,7 @@ struct Operation {
   std::string signal{};           // Suspend: the name of the signal to wait for.
   Millis grace{0};                // Renew: how long the claim may outlast its time limit.
   std::optional<WorkflowOptions> workflow{};  // Ack, nack, save, suspend.
+  std::string fingerprint{};                  // Nack.
 
   [[nodiscard]] bool saves() const {
     return kind == OperationKind::kSave || kind == OperationKind::kSuspend;
@@ -97,7 +98,10 @@ struct Operation {
     if (kind != OperationKind::kRelease && kind != OperationKind::kNack) cut_off = false;
     if (kind != OperationKind::kTimeOut) time_limit = Millis(0);
     if (kind != OperationKind::kRenew) grace = Millis(0);
-    if (kind != OperationKind::kNack) dead = false;
+    if (kind != OperationKind::kNack) {
+      dead = false;
+      fingerprint.clear();
+    }
     if (kind != OperationKind::kNack && !postpones()) delay.reset();
     if (kind != OperationKind::kSuspend) {
       children = false;

@@ -162,7 +162,13 @@ enum class Strategy : std::uint8_t {
   /* Dead tasks */                                                                                 \
   ROW(discard_dead_after, Millis, Millis(0), duration(), since(8, kRetention),                     \
       "discard a task that has been dead for this long, unless it holds an ordering key or "       \
-      "another task waits for it; 0: never")
+      "another task waits for it; 0: never")                                                       \
+                                                                                                   \
+  /* The ledger sets this for each new queue, unless the cluster began below level 8. */           \
+  ROW(keep_payload_bytes, std::uint64_t, 0, size(), since(8, kApplications),                       \
+      "a finished task keeps a payload of up to this size for as long as its result, so that "     \
+      "searches find it; queues start with 4 KiB, unless the cluster was upgraded from 0.4 or "    \
+      "earlier; setting keep turns it off, unless this is set too")
 // clang-format on
 
 // The second argument of BATON_QUEUE_SETTINGS, for code that wants only the settings.

@@ -31,6 +31,8 @@ Status validate_workflow_options(const WorkflowOptions& options) {
     return {ErrorCode::kInvalidArgument, "one save can forget at most 32 signals"};
   for (const std::string& name : options.forget_signals)
     BATON_RETURN_IF_ERROR(validate_signal_name(name));
+  if (options.step_failure.size() > kReasonBytesMax)
+    return {ErrorCode::kInvalidArgument, "the failure of a step has at most 1,024 bytes"};
   const bool needs_keep = !options.received.empty() || !options.forget_signals.empty() ||
                           options.children_read || options.cancel_children;
   if (options.keep || !needs_keep) return {};

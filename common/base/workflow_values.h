@@ -40,6 +40,8 @@ struct WorkflowOptions {
 
   std::optional<std::uint64_t> news{};  // Suspend, ack: the task's news as the worker has read it.
   bool cancelled = false;               // Nack: the task ends as cancelled.
+  std::string
+      step_failure{};  // Save, suspend: why an attempt of a step has failed, for the figures.
 };
 
 Status validate_workflow_options(const WorkflowOptions& options);

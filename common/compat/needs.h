@@ -61,6 +61,10 @@ inline constexpr Need kClaimCheck      {"checks of claims",                     
 
 inline constexpr Need kScheduleList    {"schedules",                             k1, kSchedules};
 inline constexpr Need kCheckpointRead  {"reading a checkpoint",                  k1, kWorkflows};
+inline constexpr Need kPayloadSearch   {"lists by payload or by id",             k1, kApplications};
+inline constexpr Need kTypeList        {"lists of types",                        k1, kApplications};
+inline constexpr Need kWorkerProfiles  {"profiles of workers",                   k1, kApplications};
+inline constexpr Need kStatusReport    {"reports of the status",                 k1, kApplications};
 inline constexpr Need kRealDelays      {"delays that ignore wall clocks",        k5};
 inline constexpr Need kQueueRemoval    {"removing queues",                       k5};
 inline constexpr Need kDiscardAny      {"discarding quarantined tasks",          k5};
@@ -118,11 +122,11 @@ inline constexpr Need kHeaders = need_since(task_option_table::kSinceHeaders);
 
 // Every feature that the list above names.
 inline constexpr std::array kFeatures{
-    kFeatureLevels,   kTaskSearch,   kAgents,     kEventFeed,      kBearerClaims, kInsight,
-    kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,  kExchangeLists,
-    kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,    kSchedules,
-    kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,    kUids,
-    kDeathNotices,    kMessages};
+    kFeatureLevels,   kTaskSearch,   kAgents,      kEventFeed,      kBearerClaims, kInsight,
+    kCenters,         kCopies,       kUsers,       kTopicFrames,    kTaskHeaders,  kExchangeLists,
+    kExchangeChanges, kSoftTimeouts, kPostponing,  kLookups,        kWorkflows,    kSchedules,
+    kMoves,           kBackups,      kTombstones,  kUnfinishedKeys, kRetention,    kUids,
+    kDeathNotices,    kMessages,     kApplications};
 
 }  // namespace needs
 
@@ -237,6 +241,7 @@ const Need& need_of_settings(const Settings& settings) {
 
 template <class List>
 const Need& need_of_task_list(const List& list) {
+  if (list.where_size() > 0 || list.task_size() > 0) return needs::kPayloadSearch;
   if (!list.consumer().empty() || list.priority() != 0 || list.retrying())
     return needs::kFinerLists;
   if (!list.type().empty()) return needs::kListsByType;
@@ -256,6 +261,9 @@ const Need& need_of_query(const Query& query) {
   if (query.has_queue_remove()) return needs::kQueueRemoval;
   if (query.has_agent_set()) return needs::kAgentSessions;
   if (query.has_past_show()) return needs::kPast;
+  if (query.has_type_list()) return needs::kTypeList;
+  if (query.has_worker_announce()) return needs::kWorkerProfiles;
+  if (query.has_status_show()) return needs::kStatusReport;
   if (!query.center_change().address().empty()) return needs::kMoreCenters;
   if (query.has_center_list() || query.has_center_change()) return needs::kCenterList;
   if (query.has_manager_drain()) return needs::kDrain;

@@ -102,6 +102,7 @@ void clear_fields_of_level_8(Command& command) {
     for (auto& operation : *command.mutable_operations()->mutable_operation()) {
       operation.clear_grace_ms();
       operation.clear_workflow();
+      operation.clear_fingerprint();
     }
   }
   if (command.has_act_on()) {

@@ -8,19 +8,11 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/text/json_string.h"
 #include "common/base/time.h"
 #include "gateway/http/message.h"
 
 namespace baton::http {
-
-inline constexpr std::string_view kReplacement = "\xef\xbf\xbd";  // U+FFFD
-
-// Appends `text` as a JSON string. Invalid UTF-8 becomes U+FFFD.
-void append_json_string(std::string& out, std::string_view text);
-// Appends one ASCII character of a JSON string, escaped if it must be.
-void append_json_ascii(std::string& out, char c);
-// The length of the valid UTF-8 at the start of `text` that needs no escape.
-std::size_t unescaped_length(std::string_view text);
 
 // A key is a constant that needs no escaping; inside a list it is empty.
 class JsonWriter {

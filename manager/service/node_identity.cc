@@ -84,11 +84,13 @@ Result<v1::HelloOk> NodeIdentity::greet(const v1::Hello& hello, bool may_store) 
   ok.set_name(identity.name);
   ok.set_draining(members_.is_draining());
   for (const std::string_view feature :
-       {kBearerClaims,  kTaskSearch,      kEventFeed,    kRuns,       kFeatureLevels,  kChangeOrder,
-        kInsight,       kCenters,         kCopies,       kUsers,      kTopicFrames,    kTaskHeaders,
-        kExchangeLists, kExchangeChanges, kSoftTimeouts, kPostponing, kLookups,        kWorkflows,
-        kSchedules,     kMoves,           kBackups,      kTombstones, kUnfinishedKeys, kRetention,
-        kUids,          kDeathNotices,    kMessages}) {
+       {kBearerClaims,  kTaskSearch,      kEventFeed,      kRuns,
+        kFeatureLevels, kChangeOrder,     kInsight,        kCenters,
+        kCopies,        kUsers,           kTopicFrames,    kTaskHeaders,
+        kExchangeLists, kExchangeChanges, kSoftTimeouts,   kPostponing,
+        kLookups,       kWorkflows,       kSchedules,      kMoves,
+        kBackups,       kTombstones,      kUnfinishedKeys, kRetention,
+        kUids,          kDeathNotices,    kMessages,       kApplications}) {
     ok.add_feature(std::string(feature));
   }
   if (agents_) ok.add_feature(std::string(kAgents));

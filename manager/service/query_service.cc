@@ -69,7 +69,8 @@ Status check_queue_list(const v1::QueueList& list) {
 }
 
 Status check_list(const v1::TaskList& list) {
-  const bool all_queues = list.newest_first() && list.queue().empty();
+  if (std::cmp_greater(list.task_size(), kPageMax)) return invalid("task has more than 1,000 ids");
+  const bool all_queues = (list.newest_first() || list.task_size() > 0) && list.queue().empty();
   if (!all_queues) BATON_RETURN_IF_ERROR(validate_queue_name(list.queue()));
   if (!std::all_of(list.states().begin(), list.states().end(), v1::TaskState_IsValid))
     return invalid("states contains an unknown task state");
@@ -189,7 +190,9 @@ Status QueryService::check(const v1::Query& query) {
       return validate_manager_name(query.manager_drain().name());
     case v1::Query::kManagerRemove:
       return validate_manager_name(query.manager_remove().name());
-    case v1::Query::kCenterChange:  // The center checks these seven.
+    case v1::Query::kCenterChange:  // The center checks these.
+    case v1::Query::kTypeList:
+    case v1::Query::kWorkerAnnounce:
     case v1::Query::kDeathNoticeTake:
     case v1::Query::kScheduleList:
     case v1::Query::kScheduleChange:
@@ -209,6 +212,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kExchangeList:  // ExchangeService serves these three.
     case v1::Query::kExchangeChange:
     case v1::Query::kExchangeImport:
+    case v1::Query::kStatusShow:
     case v1::Query::WHAT_NOT_SET:
       break;
   }

@@ -120,4 +120,21 @@ Result<TaskPage> Ledger::list_newest(std::string_view queue, TaskState state,
   return NewestLister(tables, sieve).list(places, limit);
 }
 
+TaskPage Ledger::list_chosen(std::string_view queue, TaskState state, const TaskFilter& filter,
+                             const Sees& sees) const {
+  const Tables& tables = *tables_;
+  const QueueId id = tables.queues.find(queue);
+  TaskPage page;
+  if (!id && !queue.empty()) return page;
+  TaskSieve sieve(tables, id, state, filter, sees);
+  for (const TaskId task : filter.tasks) {
+    Offset at = task.offset();
+    if (tables.members.knows(task) &&
+        sieve.seek(tables.members.shard(task.shard()), at, /*backwards=*/false) &&
+        at == task.offset() && sieve.fit(task) == TaskSieve::Fit::kYes)
+      page.tasks.push_back(task_view(tables, task));
+  }
+  return page;
+}
+
 }  // namespace baton::center

@@ -19,9 +19,12 @@ namespace {
 
 // A page of this size fits in any manager's frames to its clients, whatever its --payload-max.
 constexpr std::size_t kTaskPageBytesMax = frame_bytes_max_of(0) - kFrameMetadataBytesMax;
+constexpr int kChosenTasksMax = 1000;
 
 Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query, const Caller& caller) {
-  if (!query.newest_first() || !query.queue().empty())
+  if (query.where_size() > 0) return invalid_query("only managers search payloads");
+  if (query.task_size() > kChosenTasksMax) return invalid_query("task has more than 1,000 ids");
+  if ((!query.newest_first() && query.task_size() == 0) || !query.queue().empty())
     BATON_RETURN_IF_ERROR(validate_queue_name(query.queue()));
   const auto is_state = [](int state) { return state >= v1::DELAYED && state <= v1::VOID; };
   if ((query.state() != v1::STATE_NONE && !is_state(query.state())) ||
@@ -30,6 +33,8 @@ Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query, con
   const TaskFilter filter = from_wire<TaskFilter>(query);
   const auto state = static_cast<TaskState>(query.state());
   const std::size_t limit = page_limit(query.limit());
+  if (!filter.tasks.empty())
+    return ledger.list_chosen(query.queue(), state, filter, caller.sight());
   if (query.newest_first())
     return ledger.list_newest(query.queue(), state, filter, query.cursor(), limit, caller.sight());
   return ledger.list_tasks(query.queue(), state, filter, query.cursor(), limit);
@@ -128,6 +133,10 @@ void ListQueries::list_tasks(const v1::TaskList& query, const Caller& caller,
   }
   answer.mutable_tasks()->set_next(page.next);
   if (answer.ByteSizeLong() <= kTaskPageBytesMax || page.tasks.size() < 2) return;
+  if (query.task_size() > 0) {
+    answer.clear_tasks();
+    return set_status({ErrorCode::kTooLarge, "these tasks do not fit into one answer"}, &answer);
+  }
   v1::TaskList fewer = query;
   fewer.set_limit(static_cast<std::uint32_t>(page.tasks.size() / 2));
   answer.clear_tasks();

@@ -6,10 +6,23 @@
 
 #include "common/base/list_values.h"
 #include "common/base/wire/wire_agent.h"
+#include "common/base/wire/wire_application.h"
 #include "common/base/wire/wire_fields.h"
 #include "common/base/wire/wire_signal.h"
 
 namespace baton::client {
+
+void map_fields(auto& wire, Is<FieldMatch> auto& match) {
+  BATON_FIELD(path, match.path);
+  BATON_FIELD(value, match.value);
+}
+
+void map_fields(auto& wire, Is<SearchProgress> auto& progress) {
+  BATON_FIELD(searched, progress.searched);
+  BATON_FIELD(percent, progress.percent);
+  BATON_FIELD(back_to_wall_ms, progress.back_to);
+  BATON_FIELD(unreachable_shard, progress.unreachable_shards);
+}
 
 void map_fields(auto& wire, Is<TaskFilter> auto& filter) {
   BATON_FIELD(reason_has, filter.reason_has);
@@ -27,6 +40,8 @@ void map_fields(auto& wire, Is<TaskFilter> auto& filter) {
   BATON_FIELD(consumer, filter.consumer);
   BATON_FIELD(priority, filter.priority);
   BATON_FIELD(retrying, filter.retrying);
+  BATON_FIELD(where, filter.where);
+  BATON_FIELD(task, filter.tasks);
 }
 
 void map_fields(auto& wire, Is<TaskInfo> auto& info) {
@@ -90,6 +105,9 @@ void map_fields(auto& wire, Is<TaskInfo> auto& info) {
   BATON_FIELD(waits_at, info.waits_at);
   BATON_FIELD(unread_messages, info.unread_messages);
   BATON_FIELD(cancel_requested, info.cancel_requested);
+  BATON_FIELD(fingerprint, info.fingerprint);
+  BATON_FIELD(death_stamp, info.death_stamp);
+  BATON_FIELD(dead_for_ms, info.dead_for);
 }
 
 void map_fields(auto& wire, Is<QueueInfo> auto& info) {
@@ -153,6 +171,7 @@ void map_fields(auto& wire, Is<ConsumerInfo> auto& info) {
   BATON_FIELD(silent_ms, info.silent);
   BATON_FIELD(has_left, info.has_left);
   BATON_FIELD(agent, info.agent);
+  BATON_FIELD(profile, info.profile);
 }
 
 }  // namespace baton::client

@@ -45,6 +45,7 @@ namespace baton {
   BATON_FIELD(signal, operation.signal);
   BATON_FIELD(grace_ms, operation.grace);
   BATON_FIELD(workflow, operation.workflow);
+  if (operation.kind == OperationKind::kNack) BATON_FIELD(fingerprint, operation.fingerprint);
   if constexpr (requires { wire.result_lsn(); }) {
     BATON_FIELD(reason, operation.reason);
     if (kIsReading<decltype(wire)> && wire.result_lsn() == 0) return;

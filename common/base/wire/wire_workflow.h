@@ -21,6 +21,7 @@ void map_fields(auto& wire, Is<WorkflowOptions> auto& options) {
   BATON_FIELD(cancel_children, options.cancel_children);
   BATON_FIELD(news, options.news);
   BATON_FIELD(cancelled, options.cancelled);
+  BATON_FIELD(step_failure, options.step_failure);
 }
 
 void map_fields(auto& wire, Is<Arrival> auto& arrival) {

@@ -73,7 +73,7 @@ class ReasonCount final : public DeadWalk {
 
   void visit(const std::vector<client::TaskInfo>& tasks) override {
     for (const client::TaskInfo& task : tasks)
-      groups_.add(task, similar_ ? client::reason_pattern(task.reason) : as_shown(task.reason));
+      groups_.add(task, similar_ ? reason_pattern(task.reason) : as_shown(task.reason));
     go_on();
   }
 

@@ -7,11 +7,11 @@
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/json_reader.h"
 #include "common/base/text/plain_text.h"
 #include "common/base/text/suggest.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/utf8.h"
-#include "gateway/http/api/json_reader.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

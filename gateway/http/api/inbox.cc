@@ -1,7 +1,7 @@
 // Handlers that send signals and messages to a task, and that show a workflow's worker what has come.
 
+#include "common/base/text/json_reader.h"
 #include "gateway/http/api/call.h"
-#include "gateway/http/api/json_reader.h"
 #include "gateway/http/api/task_json.h"
 
 namespace baton::http {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "common/base/limits.h"
+#include "common/base/text/json_reader.h"
 #include "common/base/text/plain_text.h"
 #include "common/base/text/text_decoder.h"
-#include "gateway/http/api/json_reader.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

@@ -1,7 +1,7 @@
 #include "gateway/http/api/task_json.h"
 
 #include "client/admin/migration.h"
-#include "gateway/http/api/json_reader.h"
+#include "common/base/text/json_reader.h"
 
 namespace baton::http {
 namespace {

@@ -1,8 +1,8 @@
 #include "gateway/http/api/topic_values.h"
 
+#include "common/base/text/json_reader.h"
 #include "common/base/text/plain_text.h"
 #include "common/base/text/subject_pattern.h"
-#include "gateway/http/api/json_reader.h"
 #include "gateway/http/problem.h"
 
 namespace baton::http {

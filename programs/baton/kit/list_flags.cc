@@ -117,7 +117,7 @@ class ReasonLister final : public TaskPager {
 
  private:
   void add(const client::TaskInfo& task) override {
-    groups_.add(task, client::reason_pattern(task.reason));
+    groups_.add(task, reason_pattern(task.reason));
   }
   bool finish_rows(bool /*more_tasks*/) override {
     for (const client::ReasonGroups::Group& group : groups_.largest(rows_max_)) {

@@ -6,10 +6,10 @@
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/duration_text.h"
+#include "common/base/text/json_string.h"
 #include "gateway/http/api/fields.h"
 #include "gateway/http/api/input.h"
 #include "gateway/http/api/task_fields.h"
-#include "gateway/http/json_writer.h"
 
 namespace baton::outbox {
 namespace {
@@ -316,7 +316,7 @@ Status Tables::delete_rows(const std::string& queue, const std::string& batch,
     add(id);
     reasons.append(reasons.empty() ? "\"" : ",\"").append(id.number).append("\":");
     // A reason may quote a value that was decoded twice, and so has a NUL, which PostgreSQL refuses.
-    http::append_json_string(reasons, reason.substr(0, reason.find('\0')));
+    append_json_string(reasons, reason.substr(0, reason.find('\0')));
   }
   std::vector<std::string> parameters = {queue,
                                          batch,

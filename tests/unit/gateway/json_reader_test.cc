@@ -1,4 +1,4 @@
-#include "gateway/http/api/json_reader.h"
+#include "common/base/text/json_reader.h"
 
 #include <nlohmann/json.hpp>
 

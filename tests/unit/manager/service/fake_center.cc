@@ -92,6 +92,7 @@ Result<v1::HelloOk> FakeCenter::on_hello(ServerConnection& connection, const v1:
     ok.add_feature(std::string(kUids));
     ok.add_feature(std::string(kDeathNotices));
     ok.add_feature(std::string(kMessages));
+    ok.add_feature(std::string(kApplications));
   }
   if (has_event_feed) ok.add_feature(std::string(kEventFeed));
   if (takes_runs) ok.add_feature(std::string(kRuns));

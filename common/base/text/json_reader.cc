@@ -1,14 +1,15 @@
-#include "gateway/http/api/json_reader.h"
+#include "common/base/text/json_reader.h"
 
 #include <algorithm>
 #include <array>
 #include <charconv>
 
+#include "common/base/text/json_string.h"
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
-#include "gateway/http/json_writer.h"
-#include "gateway/http/problem.h"
+#include "common/base/text/visible.h"
 
-namespace baton::http {
+namespace baton {
 namespace {
 
 constexpr std::size_t kUnitEscapeBytes = 6;  // \uXXXX
@@ -127,7 +128,8 @@ bool JsonReader::copy_escape(std::string& out, bool as_json) {
   if (const std::uint32_t high = character - kFirstHalves; high < 2 * kHalves) {
     const std::uint32_t low = escaped_unit().value_or(0) - kSecondHalves;
     if (high >= kHalves || low >= kHalves) {
-      out += as_json ? text_.substr(at_ - kUnitEscapeBytes, kUnitEscapeBytes) : kReplacement;
+      out +=
+          as_json ? text_.substr(at_ - kUnitEscapeBytes, kUnitEscapeBytes) : kReplacementCharacter;
       if (!as_json) ++replaced_;
       return true;
     }
@@ -193,11 +195,12 @@ std::string_view JsonReader::advice() const {
 Status JsonReader::error() const {
   const std::string_view before = text_.substr(0, at_);
   const std::string_view found = utf8_cut(text_.substr(at_), 16);
-  return wrong("the body is not JSON: at line " +
-               std::to_string(std::ranges::count(before, '\n') + 1) + ", column " +
-               std::to_string(at_ - (before.rfind('\n') + 1) + 1) + ", expected " +
-               std::string(wanted_) + " but found " +
-               (found.empty() ? "the end" : in_quotes(found)) + std::string(advice()));
+  return Status(ErrorCode::kInvalidArgument,
+                "the body is not JSON: at line " +
+                    std::to_string(std::ranges::count(before, '\n') + 1) + ", column " +
+                    std::to_string(at_ - (before.rfind('\n') + 1) + 1) + ", expected " +
+                    std::string(wanted_) + " but found " +
+                    (found.empty() ? "the end" : in_quotes(found)) + std::string(advice()));
 }
 
-}  // namespace baton::http
+}  // namespace baton

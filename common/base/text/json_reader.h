@@ -12,7 +12,7 @@
 
 #include "common/base/status.h"
 
-namespace baton::http {
+namespace baton {
 
 // All methods first skip white space. After one has failed, only error() may be called.
 class JsonReader {
@@ -55,4 +55,4 @@ class JsonReader {
   std::string_view wanted_;
 };
 
-}  // namespace baton::http
+}  // namespace baton
