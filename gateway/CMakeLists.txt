@@ -14,6 +14,7 @@ add_library(baton_http STATIC
   http/site.cc
   http/api/input.cc
   http/api/acts.cc
+  http/api/application.cc
   http/api/inbox.cc
   http/api/claim_operations.cc
   http/api/claiming.cc

@@ -101,6 +101,9 @@ void reply_with_task_page(const Reply& reply, const Result<client::TaskPage>& pa
 // Reads every filter of a list except queue and state.
 client::TaskFilter read_filter(Call& call);
 
+// previews.cc
+Status list_calls(Call& call);
+
 // task_waits.cc
 // Reads "Prefer: wait=30". Returns 0 if it is absent or malformed: RFC 7240 allows no error.
 Millis preferred_wait_of(const Request& request);
@@ -128,6 +131,7 @@ Status show_workflow(Call& call);
 // dead.cc
 Status list_dead(Call& call);
 Status list_dead_reasons(Call& call);
+Status list_dead_groups(Call& call);
 Status act_on_dead(Call& call, TaskAction action);
 
 // claims.cc
@@ -180,8 +184,13 @@ Status show_exchanges(Call& call);  // all, or the one in the path
 
 // workers.cc
 Status list_workers(Call& call);
+Status announce_worker(Call& call);
 Status set_worker(Call& call, AgentAction action);
 Status migrate_task(Call& call);
+
+// application.cc
+Status list_types(Call& call);
+Status show_status(Call& call);
 
 // members.cc
 void write_problems(JsonWriter& json, const std::vector<std::string>& problems);

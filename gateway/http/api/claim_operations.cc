@@ -27,18 +27,28 @@ client::Progress checkpoint_in(Fields& fields) {
   return progress;
 }
 
+// Cuts out the middle, because a stack trace has its cause at the start or at the end.
+std::string shortened(const std::string& reason) {
+  if (reason.size() <= kReasonBytesMax) return reason;
+  constexpr std::size_t kEachEnd = kReasonBytesMax / 2 - 8;
+  return std::string(utf8_cut(reason, kEachEnd)) + "\n[...]\n" +
+         reason.substr(utf8_cut(reason, reason.size() - kEachEnd).size());
+}
+
 // Returns nothing unless the request has one of these fields, which need feature level 8.
 std::optional<WorkflowOptions> piece_in(Fields& fields) {
   WorkflowOptions options{.keep = fields.number("keep", 0, kCheckpointPiecesMax - 1),
                           .forget_signals = fields.texts("forgetSignals", kSignalsPerTaskMax),
                           .children_read = fields.flag("childrenRead").value_or(false),
-                          .cancel_children = fields.flag("cancelChildren").value_or(false)};
+                          .cancel_children = fields.flag("cancelChildren").value_or(false),
+                          .step_failure = shortened(fields.text("stepFailure").value_or(""))};
   for (const std::string& given : fields.list("received", kInboxMessagesMax)) {
     const std::optional<std::uint64_t> number = parse_typed_count(given);
     fields.require(number.has_value(), "received must be a list of the numbers of messages");
     options.received.push_back(number.value_or(0));
   }
   fields.judge("keep", validate_workflow_options(options));
+  fields.require(options.keep || options.step_failure.empty(), "stepFailure needs keep");
   return options.keep ? std::optional(std::move(options)) : std::nullopt;
 }
 
@@ -52,14 +62,6 @@ ClaimOperation with_options(std::optional<WorkflowOptions> options, ClaimOperati
              BearerClaims& claims, const ShownClaim& claim, OperationCallback done) {
     operation(claims, {claim.task, claim.token, options}, std::move(done));
   };
-}
-
-// Cuts out the middle, because a stack trace has its cause at the start or at the end.
-std::string shortened(const std::string& reason) {
-  if (reason.size() <= kReasonBytesMax) return reason;
-  constexpr std::size_t kEachEnd = kReasonBytesMax / 2 - 8;
-  return std::string(utf8_cut(reason, kEachEnd)) + "\n[...]\n" +
-         reason.substr(utf8_cut(reason, reason.size() - kEachEnd).size());
 }
 
 ClaimOperation saving(client::Progress progress) {
@@ -98,9 +100,9 @@ ClaimOperation read_complete(Fields& fields) {
 
 ClaimOperation read_fail(Fields& fields) {
   std::string reason = shortened(fields.text("reason").value_or(""));
-  const client::NackOptions options{fields.duration("delay", kTaskSpanMax),
-                                    fields.flag("dead").value_or(false),
-                                    fields.flag("cutOff").value_or(false)};
+  const client::NackOptions options{
+      fields.duration("delay", kTaskSpanMax), fields.flag("dead").value_or(false),
+      fields.flag("cutOff").value_or(false), fields.text("fingerprint").value_or("")};
   std::optional<WorkflowOptions> workflow;
   if (fields.flag("cancelled").value_or(false)) workflow = {.cancelled = true};
   fields.require(!workflow || !(options.delay || options.dead || options.cut_off),

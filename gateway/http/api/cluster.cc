@@ -49,6 +49,7 @@ Result<std::unique_ptr<Cluster>> Cluster::open(Loop& loop, Logger& logger,
   BATON_ASSIGN_OR_RETURN(cluster->publisher, cluster->main->open_topics(publishing));
   cluster->numbered_producer = client::NumberedProducer::open(
       context, {manager.address, manager.payload_bytes_max, each.timeout, random.next()});
+  BATON_ASSIGN_OR_RETURN(cluster->watcher, client::open_embedded(context, options()));
   return cluster;
 }
 

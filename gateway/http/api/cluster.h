@@ -53,6 +53,8 @@ struct Cluster {
   // When an Admin retries one query, it delays all of them. Payloads and results may be on a
   // manager that is down, so they have a client of their own.
   std::unique_ptr<client::Client> contents = {};
+  // Likewise for the status, which is wanted most while other queries wait for a center.
+  std::unique_ptr<client::Client> watcher = {};
   std::unique_ptr<client::BearerClaims> claims = {};
   // Reads of previews.h. Shared with their callbacks, which may come after the cluster is gone.
   std::shared_ptr<std::size_t> previews_open = std::make_shared<std::size_t>(0);

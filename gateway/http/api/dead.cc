@@ -5,19 +5,23 @@
 #include <memory>
 
 #include "client/admin/reason_groups.h"
+#include "common/base/error_groups.h"
 #include "gateway/http/api/call.h"
+#include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"
 
 namespace baton::http {
 namespace {
 
+constexpr std::size_t kGroupsMax = 200;
+
 // Visits the dead tasks that match the filters, newest first, until the request's budget is spent.
 class DeadWalk : public std::enable_shared_from_this<DeadWalk> {
  public:
-  explicit DeadWalk(Call& call)
+  DeadWalk(Call& call, client::TaskFilter filter)
       : reply_(call.reply),
         queue_(call.fields.queue().value_or("")),
-        filter_(read_filter(call)),
+        filter_(std::move(filter)),
         deadline_(call.reply.cluster.loop.now() + kAskTimeout) {}
   virtual ~DeadWalk() = default;
 
@@ -66,11 +70,9 @@ std::string as_shown(std::string_view reason) {
 class ReasonCount final : public DeadWalk {
  public:
   explicit ReasonCount(Call& call)
-      : DeadWalk(call), similar_(call.fields.flag("similar").value_or(false)) {}
+      : DeadWalk(call, read_filter(call)), similar_(call.fields.flag("similar").value_or(false)) {}
 
  private:
-  static constexpr std::size_t kGroupsMax = 200;
-
   void visit(const std::vector<client::TaskInfo>& tasks) override {
     for (const client::TaskInfo& task : tasks)
       groups_.add(task, similar_ ? reason_pattern(task.reason) : as_shown(task.reason));
@@ -96,13 +98,56 @@ class ReasonCount final : public DeadWalk {
   client::ReasonGroups groups_;
 };
 
+// It takes no other filters than queue and type, because an action on a group would not know of them.
+class GroupCount final : public DeadWalk {
+ public:
+  explicit GroupCount(Call& call) : DeadWalk(call, filter_by_type(call.fields)) {}
+
+ private:
+  static client::TaskFilter filter_by_type(Fields& fields) {
+    client::TaskFilter filter;
+    filter.newest_first = true;
+    filter.type = checked_text(fields, "type", fields.word("type"));
+    return filter;
+  }
+
+  void visit(const std::vector<client::TaskInfo>& tasks) override {
+    for (const client::TaskInfo& task : tasks) groups_.add(task, reply_.now());
+    go_on();
+  }
+
+  Response summary() override {
+    JsonWriter json;
+    json.list("groups");
+    for (const client::ErrorGroup& group : groups_.largest(kGroupsMax, cursor_.empty())) {
+      json.object()
+          .text("group", to_string(group.id))
+          .text("queue", group.queue)
+          .text_if_any("type", group.type)
+          .text_if_any("fingerprint", group.fingerprint)
+          .number("count", group.id.count)
+          .time("firstAt", group.first)
+          .time("lastAt", group.last)
+          .id("example", group.example.value())
+          .text("reason", group.reason)
+          .flag("varies", group.varies)
+          .end();
+    }
+    return json.end().flag("more", !cursor_.empty() || groups_.size() > kGroupsMax).response();
+  }
+
+  client::ErrorGroups groups_;
+};
+
 class DeadAction final : public DeadWalk {
  public:
   DeadAction(Call& call, TaskAction action)
-      : DeadWalk(call),
+      : DeadWalk(call, read_filter(call)),
         action_(forced_if(call.fields.flag("force").value_or(false), action)),
         dry_run_(call.fields.flag("dryRun").value_or(false)) {
     if (const auto reason = call.fields.text("exactReason")) exact_reason_ = as_shown(*reason);
+    if (const auto group = call.fields.word("group"))
+      group_ = call.fields.judged("group", client::parse_error_group_id(*group));
     cursor_ = call.fields.cursor();
   }
 
@@ -111,10 +156,12 @@ class DeadAction final : public DeadWalk {
     std::vector<TaskId> ids;
     for (const client::TaskInfo& task : tasks) {
       if (exact_reason_ && *exact_reason_ != as_shown(task.reason)) continue;
+      if (group_ && (matched_ + ids.size() == group_->count || !group_->covers(task))) continue;
       ids.push_back(task.task);
       if (task.overtaken) ++overtaken_;
     }
     matched_ += ids.size();
+    if (group_ && matched_ == group_->count) cursor_.clear();
     if (dry_run_ || ids.empty()) return go_on();
     reply_.cluster.admin().act(
         action_, std::move(ids), "", kAskTimeout,
@@ -136,6 +183,7 @@ class DeadAction final : public DeadWalk {
   const TaskAction action_;
   const bool dry_run_;
   std::optional<std::string> exact_reason_;
+  std::optional<client::ErrorGroupId> group_;
   std::uint64_t matched_ = 0;
   std::uint64_t changed_ = 0;
   std::uint64_t overtaken_ = 0;
@@ -155,6 +203,13 @@ Status list_dead(Call& call) {
 
 Status list_dead_reasons(Call& call) {
   const auto walk = std::make_shared<ReasonCount>(call);
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  walk->ask();
+  return {};
+}
+
+Status list_dead_groups(Call& call) {
+  const auto walk = std::make_shared<GroupCount>(call);
   BATON_RETURN_IF_ERROR(call.fields.check());
   walk->ask();
   return {};

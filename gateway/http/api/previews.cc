@@ -5,18 +5,17 @@
 #include <string_view>
 #include <utility>
 
+#include "client/admin/task_calls.h"
 #include "common/base/text/utf8.h"
+#include "gateway/http/api/call.h"
 
 namespace baton::http {
 namespace {
 
-// A list must not wait long for a manager that is down.
-constexpr Duration kPreviewTimeout = std::chrono::seconds(1);
-// A payload is read whole, for its checksum. This is for all those of one page.
-constexpr std::uint64_t kPreviewReadBytesMax = std::uint64_t{4} << 20;
 // For all pages together, so that the client has room for payloads and results.
 constexpr std::size_t kPreviewsOpenMax = 512;
 constexpr std::uint32_t kCharacterBytesMax = 4;
+constexpr std::size_t kCallWidth = 120;
 
 std::optional<std::string> text_at_start(std::string_view bytes, std::size_t bytes_max) {
   std::size_t end = 0;
@@ -29,48 +28,58 @@ std::optional<std::string> text_at_start(std::string_view bytes, std::size_t byt
   return std::string(bytes.substr(0, end));
 }
 
-// Returns the places of the tasks to read. The smallest payloads go first, so that most rows get one.
-std::vector<std::size_t> places_to_preview(const std::vector<client::TaskInfo>& tasks,
-                                           std::size_t count_max) {
-  std::vector<std::size_t> places;
-  for (std::size_t i = 0; i < tasks.size(); ++i) {
-    if (tasks[i].payload_kept) places.push_back(i);
+// Returns how many payloads a page may read, and counts them as open until the callback has run.
+template <class Callback>
+auto with_room(Cluster& cluster, std::size_t wanted, Callback done) {
+  const std::size_t room = std::min(wanted, kPreviewsOpenMax - *cluster.previews_open);
+  *cluster.previews_open += room;
+  return std::pair(room, [open = cluster.previews_open, room, done = std::move(done)](auto read) {
+    *open -= room;
+    done(std::move(read));
+  });
+}
+
+void write_calls(const Reply& reply, const std::vector<client::TaskCall>& calls) {
+  JsonWriter json;
+  json.list("calls");
+  for (const client::TaskCall& call : calls) {
+    json.object().id("taskId", call.task.value()).text_if_any("call", call.text);
+    if (call.is_unread) json.flag("unread", true);
+    json.end();
   }
-  std::ranges::sort(places, {},
-                    [&](std::size_t i) { return std::pair(tasks[i].payload_bytes, i); });
-  std::size_t count = 0;
-  for (std::uint64_t bytes = 0; count < std::min(places.size(), count_max); ++count) {
-    bytes += tasks[places[count]].payload_bytes;
-    if (bytes > kPreviewReadBytesMax) break;
-  }
-  places.resize(count);
-  return places;
+  reply.exchange->respond(json.response());
 }
 
 }  // namespace
 
 void read_previews(Cluster& cluster, const std::vector<client::TaskInfo>& tasks,
                    std::uint32_t bytes_max, std::function<void(const Previews&)> done) {
-  struct Reading {
-    Previews previews;
-    std::size_t left;
-    std::function<void(const Previews&)> done;
-  };
-  const std::shared_ptr<std::size_t>& open = cluster.previews_open;
-  const std::vector<std::size_t> places = places_to_preview(tasks, kPreviewsOpenMax - *open);
-  if (places.empty()) return done(Previews(tasks.size()));
-  *open += places.size();
-  const auto reading =
-      std::make_shared<Reading>(Reading{Previews(tasks.size()), places.size(), std::move(done)});
-  for (const std::size_t place : places) {
-    cluster.contents->admin().task_payload_start(
-        tasks[place].task, bytes_max + kCharacterBytesMax - 1, kPreviewTimeout,
-        [reading, open, place, bytes_max](const Result<std::string>& start) {
-          --*open;
-          if (start.ok()) reading->previews[place] = text_at_start(start.value(), bytes_max);
-          if (--reading->left == 0) reading->done(reading->previews);
-        });
-  }
+  auto [room, on_read] =
+      with_room(cluster, tasks.size(), [bytes_max, done = std::move(done)](Previews starts) {
+        for (std::optional<std::string>& start : starts) {
+          if (start) start = text_at_start(*start, bytes_max);
+        }
+        done(starts);
+      });
+  client::read_payload_starts(cluster.contents->admin(), tasks, bytes_max + kCharacterBytesMax - 1,
+                              room, std::move(on_read));
+}
+
+Status list_calls(Call& call) {
+  client::TaskFilter filter;
+  filter.tasks = call.fields.tasks("tasks", kPreviewTasksMax);
+  call.fields.require(!filter.tasks.empty(), "tasks is required: a list of 1 to 100 ids");
+  BATON_RETURN_IF_ERROR(call.fields.check());
+  call.admin().list_tasks("", client::TaskState::kNone, std::move(filter), kPreviewTasksMax, "",
+                          kAskTimeout, [reply = call.reply](const Result<client::TaskPage>& page) {
+                            if (!reply.passes(page.status())) return;
+                            const std::vector<client::TaskInfo>& tasks = page.value().tasks;
+                            auto [room, on_read] = with_room(reply.cluster, tasks.size(),
+                                                             std::bind_front(write_calls, reply));
+                            client::read_calls(reply.cluster.contents->admin(), tasks, kCallWidth,
+                                               room, std::move(on_read));
+                          });
+  return {};
 }
 
 }  // namespace baton::http

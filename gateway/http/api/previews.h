@@ -1,4 +1,4 @@
-// Reads the start of the payloads of a page of tasks, within bounds of bytes and time.
+// Shows the payloads of a page of tasks as previews or as calls, within a bound for all pages together.
 #pragma once
 
 #include <cstdint>

@@ -114,6 +114,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/tasks/{id}/workflow", show_workflow},
     {"GET", "/tasks/{id}/headers", show_headers},
     {"GET", "/tasks/{id}/logs", show_log},
+    {"GET", "/calls", list_calls},
 
     {"DELETE", "/tasks/{id}", delete_task},
     {"POST", "/tasks/{id}/retry", retry_task},
@@ -132,6 +133,7 @@ constexpr Route kRoutes[] = {
 
     {"GET", "/dead", list_dead},
     {"GET", "/dead/reasons", list_dead_reasons},
+    {"GET", "/dead/groups", list_dead_groups},
     {"POST", "/dead/notices", take_death_notice},
     {"POST", "/dead/redrive", with_action<act_on_dead, TaskAction::kRedrive>},
     {"POST", "/dead/discard", with_action<act_on_dead, TaskAction::kDiscard>},
@@ -144,6 +146,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/queues/{queue}/resume", resume_queue},
     {"POST", "/queues/{queue}/purge", purge_queue},
     {"GET", "/past", show_past},
+    {"GET", "/types", list_types},
 
     {"GET", "/schedules", list_schedules},
     {"GET", "/schedules/{schedule}", show_schedule},
@@ -177,9 +180,11 @@ constexpr Route kRoutes[] = {
     {"GET", "/events", stream_events},
     {"GET", "/events/past", list_past_events},
     {"GET", "/workers", list_workers},
+    {"POST", "/workers/announce", announce_worker},
     {"POST", "/workers/{agent}/drain", with_action<set_worker, AgentAction::kDrain>},
     {"POST", "/workers/{agent}/overload", with_action<set_worker, AgentAction::kOverload>},
     {"POST", "/workers/{agent}/recover", with_action<set_worker, AgentAction::kRecover>},
+    {"GET", "/status", show_status},
     {"GET", "/managers", list_managers},
     {"DELETE", "/managers/{name}", remove_manager},
     {"GET", "/shards", list_shards},
@@ -283,7 +288,7 @@ Status read_path(std::string_view pattern, std::string_view path, Names names, C
 
 bool takes_list(const Route& route) {
   return route.handle == create_tasks || route.handle == publish_events ||
-         route.handle == run_operations;
+         route.handle == run_operations || route.handle == announce_worker;
 }
 
 // PHP writes an object without fields as []. Where a list may come, only the query can tell. Where
@@ -300,12 +305,13 @@ bool means_no_fields(const Input& input, const Route& route) {
 
 // Returns true if only the center can answer, and the caller has not asked to wait. What concerns one
 // task may wait for its end or for its log, and topics are read without the center.
-// The list of centers checks for itself.
+// The list of centers and the status have an answer without it.
 bool is_question_to_center(const Route& route) {
   return route.method == "GET" && !route.pattern.starts_with("/tasks/") &&
          !route.pattern.starts_with("/topics") && route.handle != stream_events &&
          route.handle != show_info && route.handle != show_caller && route.handle != list_centers &&
-         route.handle != show_document && route.handle != list_routes;
+         route.handle != show_status && route.handle != show_document &&
+         route.handle != list_routes;
 }
 
 Status run(const Route& route, std::string_view path, Names names, Reply reply,
@@ -328,6 +334,7 @@ Status run(const Route& route, std::string_view path, Names names, Reply reply,
 
 Result<Input> input_for(const Route& route, const Request& request) {
   if (route.handle == signal_task || route.handle == message_task) return read_value_input(request);
+  if (route.handle == announce_worker) return read_input(request, "serves");
   return read_input(request, route.handle == run_operations ? "operations" : "");
 }
 

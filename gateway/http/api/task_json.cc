@@ -112,6 +112,7 @@ JsonWriter& write_task(JsonWriter& json, const client::TaskInfo& task, WallTime 
       .text_if_any("manager", task.manager)
       .text_if_any("migratingTo", task.migrating_to)
       .text_if_any("reason", task.reason)
+      .text_if_any("fingerprint", task.fingerprint)
       .number("payloadBytes", task.payload_bytes)
       .flag("payloadKept", task.payload_kept)
       .text_if_any("orderKey", task.order_key)

@@ -7,12 +7,14 @@
 #include "client/admin/migration.h"
 #include "client/admin/state_choice.h"
 #include "client/admin/task_search.h"
+#include "common/base/field_match.h"
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
 #include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 #include "gateway/amqp/wire/json.h"
 #include "gateway/http/api/call.h"
+#include "gateway/http/api/input.h"
 #include "gateway/http/api/previews.h"
 #include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_headers.h"
@@ -117,6 +119,54 @@ void read_work_filters(Fields& fields, client::TaskFilter& filter) {
   if (retrying && !*retrying) fields.judge("retrying", wrong("give true, or leave it out"));
 }
 
+// A query that repeats the field arrives with its values joined by commas.
+std::vector<std::string> split_conditions(std::string_view text) {
+  std::vector<std::string> conditions;
+  while (!text.empty()) {
+    const std::string_view part = take_until(text, ',');
+    if (conditions.empty() || part.contains('=')) {
+      conditions.emplace_back(part);
+    } else {
+      conditions.back().append(",").append(part);
+    }
+  }
+  return conditions;
+}
+
+Result<std::vector<client::FieldMatch>> parse_where(const Field& field) {
+  std::vector<client::FieldMatch> matches;
+  if (trimmed(field.text).starts_with('{')) {
+    BATON_ASSIGN_OR_RETURN(std::vector<Field> members, read_members(field.text));
+    for (Field& member : members) {
+      if (member.json && (member.text.starts_with('{') || member.text.starts_with('[')))
+        return wrong(in_quotes(member.name) + " needs a single value; name a nested field as a.b");
+      matches.push_back({std::move(member.name), std::move(member.text)});
+    }
+    if (matches.empty()) return wrong("it has no condition");
+  } else {
+    for (const std::string& text :
+         field.listed ? split_conditions(field.text) : std::vector{field.text}) {
+      BATON_ASSIGN_OR_RETURN(matches.emplace_back(), client::parse_field_match(text));
+    }
+  }
+  BATON_RETURN_IF_ERROR(client::validate_field_matches(matches));
+  return matches;
+}
+
+Response with_page_end(JsonWriter& json, const client::TaskPage& page) {
+  json.end().text_if_any("next", page.next);
+  if (!page.search) return json.response();
+  const client::SearchProgress& search = *page.search;
+  json.object("search")
+      .number("searched", search.searched)
+      .number("percent", search.percent)
+      .time("backTo", search.back_to)
+      .flag("partial", !search.unreachable_shards.empty())
+      .list("unreachableShards");
+  for (const ShardId shard : search.unreachable_shards) json.number({}, shard.value());
+  return json.response();
+}
+
 bool has_status(const std::vector<std::string>& statuses, const client::TaskInfo& task) {
   const auto wanted = [&](std::string_view status) {
     return std::ranges::find(statuses, lower_case(status)) != statuses.end();
@@ -133,7 +183,7 @@ void reply_with_previews(const Reply& reply, const client::TaskPage& page, std::
       if (const auto& start = previews[i]) json.text("payloadStart", *start);
       json.end();
     }
-    reply.exchange->respond(json.end().text_if_any("next", page.next).response());
+    reply.exchange->respond(with_page_end(json, page));
   });
 }
 
@@ -269,7 +319,7 @@ void reply_with_task_page(const Reply& reply, const Result<client::TaskPage>& pa
   json.list("tasks");
   for (const client::TaskInfo& task : page.value().tasks)
     write_task(json.object(), task, now).end();
-  reply.exchange->respond(json.end().text_if_any("next", page.value().next).response());
+  reply.exchange->respond(with_page_end(json, page.value()));
 }
 
 Status list_tasks(Call& call) {
@@ -278,6 +328,8 @@ Status list_tasks(Call& call) {
     return find_by_key(call, queue, checked_text(call.fields, "requestId", std::move(key)));
   client::TaskFilter filter = read_filter(call);
   read_work_filters(call.fields, filter);
+  if (const Field* where = call.fields.find("where", /*as_list=*/true))
+    filter.where = call.fields.judged("where", parse_where(*where)).value_or(filter.where);
   const std::vector<std::string> statuses = read_states(call.fields, filter);
   const Paging paging(call.fields);
   const std::uint32_t preview = call.fields.number("preview", 1, kPreviewBytesMax).value_or(0);

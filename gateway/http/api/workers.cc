@@ -7,6 +7,8 @@
 #include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
 #include "gateway/http/api/call.h"
+#include "gateway/http/api/input.h"
+#include "gateway/http/api/task_fields.h"
 #include "gateway/http/api/task_json.h"
 
 namespace baton::http {
@@ -49,15 +51,34 @@ void write_held(JsonWriter& json, const client::HeldTask& task, bool of_agent) {
   json.id("taskId", task.task.value())
       .text("queue", task.queue)
       .seconds("heldFor", task.held)
-      .seconds("leaseLeft", task.lease_left);
+      .seconds("leaseLeft", task.lease_left)
+      .text_if_any("taskName", task.name)
+      .text_if_any("taskType", task.type);
   if (!of_agent) return;
-  json.text_if_any("taskName", task.name)
-      .text_if_any("taskType", task.type)
-      .number("priority", task.priority)
+  json.number("priority", task.priority)
       .number("percent", task.percent)
       .text_if_any("progress", task.progress)
       .flag("migrating", task.migrating)
       .text_if_any("migratingTo", task.migrating_to);
+}
+
+void write_profile(JsonWriter& json, const client::WorkerProfile& profile) {
+  json.text_if_any("host", profile.host).text_if_any("software", profile.software);
+  if (profile.concurrency != 0) json.number("concurrency", profile.concurrency);
+  json.list("serves");
+  for (const client::ServedQueue& queue : profile.queues) {
+    write_words(json.object().text("queue", queue.name), "types", queue.types);
+    json.flag("anyType", queue.any_type).end();
+  }
+  json.end();
+}
+
+Result<client::ServedQueue> read_served_queue(Fields fields) {
+  client::ServedQueue queue{fields.queue().value_or(""), fields.texts("types", kBatchItemsMax),
+                            fields.flag("anyType").value_or(false)};
+  fields.require(!queue.name.empty(), "queue is required");
+  BATON_RETURN_IF_ERROR(fields.check());
+  return queue;
 }
 
 JsonWriter& write_consumer(JsonWriter& json, const client::ConsumerInfo& worker) {
@@ -72,6 +93,7 @@ JsonWriter& write_consumer(JsonWriter& json, const client::ConsumerInfo& worker)
       .number("claims", worker.claims)
       .seconds("silentFor", worker.silent);
   if (worker.has_left) json.flag("left", true);
+  if (worker.profile) write_profile(json, *worker.profile);
   write_words(json, "queues", worker.queues);
   json.list("tasks");
   for (const client::HeldTask& task : worker.held) {
@@ -110,6 +132,36 @@ Status list_workers(Call& call) {
   BATON_RETURN_IF_ERROR(call.fields.check());
   call.admin().list_consumers(paging.limit, paging.cursor, kAskTimeout,
                               call.reply.with(write_workers));
+  return {};
+}
+
+Status announce_worker(Call& call) {
+  constexpr std::size_t kNamesBytesMax = std::size_t{48} << 10;
+  Fields& fields = call.fields;
+  const auto short_text = [&](Fields::Name name) {
+    return checked_text(fields, name, fields.text(name));
+  };
+  const std::string name = checked_text(fields, "worker", fields.word("worker"));
+  std::optional profile =
+      client::WorkerProfile{short_text("host"), short_text("software"),
+                            fields.number("concurrency", 0, UINT32_MAX).value_or(0)};
+  fields.require(!name.empty(), "worker is required: the name with which it claims tasks");
+  fields.require(fields.find("serves") == nullptr, "serves must be one list of objects");
+  fields.require(!call.list || call.list->size() <= kSessionLinesMax, "serves has over 64 queues");
+  std::size_t bytes = 0;
+  for (std::vector<Field>& members : call.list ? *call.list : call.list.emplace()) {
+    auto queue = fields.judged("serves", read_served_queue(Fields(std::move(members))));
+    if (!queue) break;
+    bytes += queue->name.size();
+    for (const std::string& type : queue->types) bytes += type.size();
+    profile->queues.push_back(std::move(*queue));
+  }
+  // A larger frame would be refused without a word about its cause.
+  fields.require(bytes <= kNamesBytesMax, "the names in serves have over 48 KiB together");
+  if (fields.flag("leaving").value_or(false)) profile.reset();
+  BATON_RETURN_IF_ERROR(fields.check());
+  BATON_RETURN_IF_ERROR(call.reply.cluster.check_center());
+  call.admin().announce_worker(name, std::move(profile), kAskTimeout, call.reply.with_nothing());
   return {};
 }
 
