@@ -48,12 +48,23 @@ void save_piece(Work& work, const TaskRow& row, const ResultPlace& place,
   take_from_inbox(tables, row.task, options);
 }
 
+// Returns true if the operation has been applied before, or a later one of its claim has.
+bool is_late(const Tables& tables, const Operation& save) {
+  const std::uint64_t* highest = tables.save_numbers.find(save.task);
+  return highest != nullptr && save.save_number != 0 && save.save_number <= *highest;
+}
+
+// Call this directly before the operation's last transition.
+void see_step_failure(Work& work, const Operation& save) {
+  if (save.saves() && save.workflow && !save.workflow->step_failure.empty())
+    work.see_failure(/*timed_out=*/false, save.workflow->step_failure);
+}
+
 }  // namespace
 
 bool save_fits(const Tables& tables, const Operation& save) {
-  const std::uint64_t* highest = tables.save_numbers.find(save.task);
   // A late repetition is ignored, whatever has become of the pieces since.
-  if (highest != nullptr && save.save_number != 0 && save.save_number <= *highest) return true;
+  if (is_late(tables, save)) return true;
   if (!save.workflow || !save.workflow->keep)
     return !save.checkpoint || tables.workflows[save.task].pieces.empty();
   return save.checkpoint && save.result && tables.checkpoints.find(save.task) == nullptr &&
@@ -63,11 +74,8 @@ bool save_fits(const Tables& tables, const Operation& save) {
 void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
-  if (save.save_number != 0) {
-    std::uint64_t& highest = tables.save_numbers[row.task];
-    if (save.save_number <= highest) return;
-    highest = save.save_number;
-  }
+  if (is_late(tables, save)) return;
+  if (save.save_number != 0) tables.save_numbers[row.task] = save.save_number;
   if (row.last_end == LastEnd::kAgentLost) row.last_end = LastEnd::kOther;
   if (save.percent || !save.progress.empty()) {
     Progress& progress = tables.progress[row.task];
@@ -85,12 +93,15 @@ void save_claim(Work& work, std::uint32_t slot, const Operation& save) {
   } else {
     save_whole(work, row, save);
   }
+  if (save.kind == OperationKind::kSave) see_step_failure(work, save);
   transition(work, row.task, TaskState::kClaimed, Cause::kSaved);
 }
 
 void suspend_claim(Work& work, std::uint32_t slot, const Operation& suspend) {
   Tables& tables = work.tables;
+  const bool is_new = !is_late(tables, suspend);
   save_claim(work, slot, suspend);
+  if (is_new) see_step_failure(work, suspend);
   TaskRow& row = tables.rows.edit(slot);
   if (is_gone(tables, row)) return requeue(work, slot, Cause::kSuspended, Attempt::kTakenBack);
   row.last_end = LastEnd::kPostponed;
