@@ -40,6 +40,7 @@ struct TaskView : client::TaskInfo {
   [[nodiscard]] TaskView after(Millis later) && {
     ready_in = std::max(Millis(0), ready_in - later);
     if (duration && state == TaskState::kClaimed) *duration += later;
+    if (death_stamp != 0) dead_for += later;
     return std::move(*this);
   }
 };

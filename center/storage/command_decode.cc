@@ -10,6 +10,7 @@
 #include "common/base/generations.h"
 #include "common/base/limits.h"
 #include "common/base/task_signal.h"
+#include "common/base/text/utf8.h"
 #include "common/base/wire/wire_ledger.h"
 #include "common/base/wire/wire_options.h"
 
@@ -198,6 +199,11 @@ Status check_operation(const v1::LedgerOperation& wire) {
   BATON_RETURN_IF_ERROR(check(is_task(wire.task()), "operation: no such task id"));
   BATON_RETURN_IF_ERROR(
       check(wire.reason().size() <= kReasonBytesMax, "operation: reason too long"));
+  if (wire.kind() == v1::NACK) {
+    BATON_RETURN_IF_ERROR(
+        check(wire.fingerprint().size() <= kTaskTextBytesMax && is_utf8(wire.fingerprint()),
+              "operation: fingerprint too long or not UTF-8"));
+  }
   if (wire.kind() == v1::EXTEND) BATON_RETURN_IF_ERROR(validate_lease(Millis(wire.lease_ms())));
   if (wire.result_lsn() != 0) {
     BATON_RETURN_IF_ERROR(

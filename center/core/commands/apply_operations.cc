@@ -67,7 +67,7 @@ void nack(Work& work, std::uint32_t slot, const Operation& operation) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   ++row.failures;
-  set_reason(work, row.task, operation.reason);
+  set_reason(work, row.task, operation.reason, operation.fingerprint);
   if (operation.dead) {
     transition(work, row.task, TaskState::kDead, Cause::kKilled);
   } else if (failures_are_spent(tables, row)) {
@@ -109,8 +109,10 @@ Verdict execute_on_claim(Work& work, std::uint32_t slot, const Operation& operat
       }
       work.see_failure(/*timed_out=*/false, operation.reason);
       if (operation.cut_off && work.since(Rules::k7) &&
-          hold_cut_off_claim(work, slot, operation.reason))
+          hold_cut_off_claim(work, slot, operation.reason)) {
+        set_reason(work, operation.task, operation.reason, operation.fingerprint);
         return Verdict::kOk;
+      }
       nack(work, slot, operation);
       return Verdict::kOk;
     case OperationKind::kRelease:

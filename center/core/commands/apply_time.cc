@@ -197,7 +197,7 @@ SimpleOutcome apply_term_start(Work& work, const TermStart& command) {
   if (!counters.cluster) {
     counters.cluster = command.cluster;
     counters.replicas = std::max(counters.replicas, command.replicas);
-    counters.keeps_unfinished_keys = work.since(Rules::k8);
+    counters.began_at_8 = work.since(Rules::k8);
     if (work.since(Rules::k7)) counters.repair_after_ms = kRepairAfterDefault.count();
   }
   counters.term = std::max(counters.term, command.term);

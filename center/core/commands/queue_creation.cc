@@ -2,13 +2,13 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
+#include "common/base/options/new_cluster_settings.h"
 
 namespace baton::center {
 
 QueueSettings first_settings(const Work& work, std::string_view name) {
-  QueueSettings settings;
+  QueueSettings settings = work.tables.counters.began_at_8 ? kNewClusterSettings : QueueSettings();
   if (work.since(Rules::k5) && name == kKeepingQueue) settings.keep = KeepFinished::kAll;
-  settings.keep_unfinished_keys = work.tables.counters.keeps_unfinished_keys;
   return settings;
 }
 

@@ -30,7 +30,7 @@ void fields(auto& ar, Counters& c) {
           [](auto& a, Lineage::Start& start) { a(start.generation, start.first); });
   ar(c.replicas, c.catalog_version, c.topic_ids);
   if (ar.since(Rules::k7)) ar(c.repair_after_ms);
-  if (ar.since(Rules::k8)) ar(c.event_time, c.keeps_unfinished_keys, c.created_below_8);
+  if (ar.since(Rules::k8)) ar(c.event_time, c.began_at_8, c.created_below_8);
   if (ar.since(Rules::k8)) ar(c.finished_max, c.led_below_8_ms);
 }
 
@@ -228,6 +228,11 @@ void fields(auto& ar, TaskLog& log) {
     a.list(l.chunks,
            [](auto& b, ChunkPlace& c) { b(c.offset, c.length, c.shard, c.lsn, c.added_ms); });
   });
+}
+
+void fields(auto& ar, Reason& reason) {
+  ar(reason.text);
+  if (ar.since(Rules::k8)) ar(reason.fingerprint);
 }
 
 void fields(auto& ar, Progress& progress) { ar(progress.percent, progress.text); }

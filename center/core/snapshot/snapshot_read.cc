@@ -85,7 +85,7 @@ class SnapshotLoader {
       case SnapshotSection::kJobs:
         return read_job(ar);
       case SnapshotSection::kReasons:
-        return read_into(ar, t_.reasons);
+        return read_reason(ar);
       case SnapshotSection::kTaskOptions:
         return read_options(ar);
       case SnapshotSection::kOrderKeys:
@@ -332,6 +332,14 @@ class SnapshotLoader {
     auto [key, value] = ar.read<Key, Value>();
     if (!ar.ok() || map.find(key) != nullptr) return false;
     map.insert(key, std::move(value));
+    return true;
+  }
+
+  bool read_reason(SnapshotReader& ar) {
+    auto [task, reason] = ar.read<TaskId, Reason>();
+    if (!ar.ok() || t_.reasons.find(task) != nullptr) return false;
+    t_.reason_bytes += reason.bytes();
+    t_.reasons.insert(task, std::move(reason));
     return true;
   }
 

@@ -52,7 +52,7 @@ struct TaskRow {
   TaskState state = TaskState::kNone;
   bool damaged = false;        // quarantine the task when it returns from its claim
   bool acked = false;          // an acked parent: it waits, or waited, for its children
-  bool keeps_payload = false;  // the finished task can still be retried
+  bool keeps_payload = false;  // the finished task can still be found and retried
   bool started = false;        // the holder has reported that the work began
   LastEnd last_end = LastEnd::kOther;
   // Since Rules::k6. They share the last byte of the row's 128.

@@ -79,7 +79,7 @@ struct Counters {
   std::int64_t repair_after_ms = 0;    // 0 if the copies of a manager that is down stay there
   CatalogVersion catalog_version = 0;  // of its last write
   std::uint32_t topic_ids = 0;         // the shard ids of topics that were given out or skipped
-  bool keeps_unfinished_keys = false;  // the setting of new queues
+  bool began_at_8 = false;             // decides the settings of new queues
   std::uint64_t finished_max = kFinishedMaxDefault;  // finished rows of all queues
   std::int64_t led_below_8_ms = 0;                   // led_ms() at the upgrade to Rules::k8
 
@@ -127,6 +127,14 @@ struct Progress {
   std::string text;
 };
 
+// Why a task is in its state, for people.
+struct Reason {
+  std::string text;
+  std::string fingerprint;  // of the nack that gave the text; since Rules::k8
+
+  [[nodiscard]] std::size_t bytes() const { return text.size() + fingerprint.size(); }
+};
+
 // A task's parent, the task it is a copy of, and its replacement. Outlives the task's options.
 struct Origin {
   TaskId parent;
@@ -152,9 +160,10 @@ struct Tables {
   FinishedTable finished;
   BarTable bars;
   JobTable jobs;
-  PagedMap<TaskId, std::string> reasons;  // why a task is in its state, for people
-  LeaseTable lease_ends;                  // claimed rows
-  DueTable<DueRetry> backoff_ends;        // delayed rows, in real time
+  PagedMap<TaskId, Reason> reasons;
+  std::size_t reason_bytes = 0;     // the sum of their bytes()
+  LeaseTable lease_ends;            // claimed rows
+  DueTable<DueRetry> backoff_ends;  // delayed rows, in real time
 
   OptionsTable task_options;
   OrderTable order_keys;
@@ -198,17 +207,17 @@ struct Tables {
   [[nodiscard]] std::size_t memory_bytes() const {
     return members.memory_bytes() + queues.memory_bytes() + rows.memory_bytes() +
            sessions.memory_bytes() + lines.memory_bytes() + producers.memory_bytes() +
-           completions.memory_bytes() + reasons.memory_bytes() + lease_ends.memory_bytes() +
-           backoff_ends.memory_bytes() + task_options.memory_bytes() + order_keys.memory_bytes() +
-           fair_keys.memory_bytes() + keys.memory_bytes() + families.memory_bytes() +
-           checkpoints.memory_bytes() + progress.memory_bytes() + not_before.memory_bytes() +
-           delays.memory_bytes() + waiting_ends.memory_bytes() + titles.memory_bytes() +
-           origins.memory_bytes() + logs.memory_bytes() + agents.memory_bytes() +
-           migrations.memory_bytes() + catalog.memory_bytes() + topics.size() * sizeof(Shard) +
-           save_numbers.memory_bytes() + suspensions.memory_bytes() + signals.bytes() +
-           rates.memory_bytes() + redriven.memory_bytes() + task_index.memory_bytes() +
-           deaths.memory_bytes() + families.spared.memory_bytes() + death_notices.memory_bytes() +
-           workflows.memory_bytes();
+           completions.memory_bytes() + reasons.memory_bytes() + reason_bytes +
+           lease_ends.memory_bytes() + backoff_ends.memory_bytes() + task_options.memory_bytes() +
+           order_keys.memory_bytes() + fair_keys.memory_bytes() + keys.memory_bytes() +
+           families.memory_bytes() + checkpoints.memory_bytes() + progress.memory_bytes() +
+           not_before.memory_bytes() + delays.memory_bytes() + waiting_ends.memory_bytes() +
+           titles.memory_bytes() + origins.memory_bytes() + logs.memory_bytes() +
+           agents.memory_bytes() + migrations.memory_bytes() + catalog.memory_bytes() +
+           topics.size() * sizeof(Shard) + save_numbers.memory_bytes() +
+           suspensions.memory_bytes() + signals.bytes() + rates.memory_bytes() +
+           redriven.memory_bytes() + task_index.memory_bytes() + deaths.memory_bytes() +
+           families.spared.memory_bytes() + death_notices.memory_bytes() + workflows.memory_bytes();
   }
 };
 

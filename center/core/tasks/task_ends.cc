@@ -56,8 +56,9 @@ bool keep_for_parent(Tables& tables, TaskId task, const TaskFacts& facts, bool s
   return true;
 }
 
+// `stays` is false if only the task's parent keeps the row.
 void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause cause,
-                       const ResultPlace& result) {
+                       const ResultPlace& result, bool stays) {
   Tables& tables = work.tables;
   TaskRow& row = tables.rows.edit(slot);
   const TaskFacts facts = facts_of(tables, row.task);
@@ -68,9 +69,12 @@ void keep_finished_row(Work& work, std::uint32_t slot, TaskState state, Cause ca
   row.set_result(result);
   const QueueSettings& settings = tables.queues[facts.queue].settings;
   row.keeps_payload = settings.keep == KeepFinished::kAll;
-  if (!row.keeps_payload && work.since(Rules::k6) &&
-      (cause == Cause::kCancelled || cause == Cause::kCleanedUp)) {
-    // For a retry. A payload that can never fit would only push out every result.
+  const bool for_retry =
+      work.since(Rules::k6) && (cause == Cause::kCancelled || cause == Cause::kCleanedUp);
+  const bool for_search = work.since(Rules::k8) && stays && settings.keep_payload_bytes > 0 &&
+                          payload_bytes(tables, row.task) <= settings.keep_payload_bytes;
+  if (!row.keeps_payload && (for_retry || for_search)) {
+    // A payload that can never fit would only push out every result.
     row.keeps_payload = true;
     if (settings.keep_bytes > 0 && finished_bytes(tables, slot) > settings.keep_bytes)
       row.keeps_payload = false;
@@ -100,7 +104,7 @@ void end_for_good(Work& work, TaskId task, const TaskFacts& facts, TaskState sta
                          ? settings.keep != KeepFinished::kNone
                          : keeps_row(settings, cause, has_result);
   if (keep_for_parent(work.tables, task, facts, stays) || stays)
-    return keep_finished_row(work, make_row(work, task, facts), state, cause, result);
+    return keep_finished_row(work, make_row(work, task, facts), state, cause, result, stays);
   forget_task(work, task, facts.row, state);
   forget_options(work, facts);
 }

@@ -45,9 +45,13 @@ void reduce_to_value(Tables& tables, TaskId task, std::uint32_t row, TaskValue v
   if (row != kNoSlot) tables.rows.remove(row);
 }
 
-void set_reason(Work& work, TaskId task, std::string_view reason) {
+void set_reason(Work& work, TaskId task, std::string_view reason, std::string_view fingerprint) {
   if (reason.empty()) return;
-  work.tables.reasons[task] = std::string(reason.substr(0, kReasonBytesMax));
+  Reason& stored = work.tables.reasons[task];
+  work.tables.reason_bytes -= stored.bytes();
+  stored = {std::string(reason.substr(0, kReasonBytesMax)),
+            std::string(work.since(Rules::k8) ? fingerprint : "")};
+  work.tables.reason_bytes += stored.bytes();
 }
 
 void replace_reason(Work& work, TaskId task, std::string_view reason) {
@@ -56,7 +60,10 @@ void replace_reason(Work& work, TaskId task, std::string_view reason) {
 }
 
 void forget_reason(Tables& tables, TaskId task) {
-  if (!tables.reasons.empty()) tables.reasons.erase(task);
+  if (const Reason* stored = tables.reasons.empty() ? nullptr : tables.reasons.find(task)) {
+    tables.reason_bytes -= stored->bytes();
+    tables.reasons.erase(task);
+  }
 }
 
 void forget_task(Work& work, TaskId task, std::uint32_t row, TaskState state) {

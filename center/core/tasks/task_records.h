@@ -20,8 +20,9 @@ void make_options(Work& work, TaskId task, TaskFacts& facts);
 // Stores `value` for the task, and deletes its row if it has one.
 void reduce_to_value(Tables& tables, TaskId task, std::uint32_t row, TaskValue value);
 
-// Stores why the task is in its state. An empty reason keeps the previous one.
-void set_reason(Work& work, TaskId task, std::string_view reason);
+// Stores why the task is in its state. An empty reason keeps the previous one and its fingerprint.
+void set_reason(Work& work, TaskId task, std::string_view reason,
+                std::string_view fingerprint = {});
 // Like set_reason(), but an empty reason deletes the previous one.
 void replace_reason(Work& work, TaskId task, std::string_view reason);
 void forget_reason(Tables& tables, TaskId task);

@@ -40,6 +40,10 @@ void add_row(const Tables& tables, const TaskRow& row, TaskView& view) {
   view.recovering = goes_on && row.last_end == LastEnd::kAgentLost && row.expiries > 0;
   if (row.state == TaskState::kDelayed)
     view.ready_in = left_until(row.deadline_ms, tables.counters.real_ms);
+  if (view.state == TaskState::kDead && row.deadline_ms < 0) {
+    view.death_stamp = static_cast<std::uint64_t>(row.died_ms()) + 1;
+    view.dead_for = Millis(tables.counters.led_ms() - row.died_ms());
+  }
   if (row.state == TaskState::kDone || row.acked) view.result = row.result();
 }
 
@@ -65,6 +69,7 @@ void add_options(const Tables& tables, const TaskFacts& facts, TaskView& view) {
 
 void add_sides(const Tables& tables, TaskId task, TaskView& view) {
   view.log_bytes = tables.logs.kept_bytes(task);
+  if (const Reason* reason = tables.reasons.find(task)) view.fingerprint = reason->fingerprint;
   if (const Checkpoint* saved = tables.checkpoints.find(task); saved != nullptr) {
     view.checkpoint_bytes = saved->place.bytes;
     view.checkpoint = saved->place;
@@ -107,8 +112,7 @@ TaskState state_of(const Tables& tables, TaskId task) {
 }
 
 std::string_view reason_of(const Tables& tables, TaskId task, TaskState seen) {
-  const std::string* reason = tables.reasons.find(task);
-  if (reason != nullptr) return *reason;
+  if (const Reason* reason = tables.reasons.find(task)) return reason->text;
   if (replacement_of(tables, task)) return "a later task with the same key has replaced it";
   if (seen != TaskState::kQuarantined) return {};
   const bool removed = tables.members.shard(task.shard()).removed;

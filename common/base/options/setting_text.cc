@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "common/base/options/new_cluster_settings.h"
 #include "common/base/strategies.h"
 #include "common/base/text/duration_text.h"
 #include "common/base/text/plain_text.h"
@@ -112,8 +113,7 @@ Status settle_pause(QueueChange& change, WallTime now) {
 }  // namespace
 
 std::uint64_t default_of(const SettingRow& row) {
-  // The table says false, which is what a daemon or a snapshot without this setting means.
-  return row.name == "keep_unfinished_keys" ? 1 : row.default_value;
+  return row.get(change_to(kNewClusterSettings)).value_or(row.default_value);
 }
 
 Status set_setting(QueueChange& change, std::string_view name, std::string_view text,

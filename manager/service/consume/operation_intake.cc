@@ -53,6 +53,7 @@ Result<Operation> OperationIntake::accept(const v1::Operation& wire, std::string
   Operation operation = from_wire<Operation>(wire);
   BATON_RETURN_IF_ERROR(link_.require(need_of_operation(wire)));
   operation.clear_unused_options();
+  if (operation.workflow && !operation.saves()) operation.workflow->step_failure.clear();
   if (wire.kind() == v1::NACK) operation.reason = payload;
   if (wire.kind() == v1::OUTPUT) BATON_RETURN_IF_ERROR(store_chunk(payload, operation));
   if (!payload.empty() && (wire.kind() == v1::ACK || operation.saves())) {

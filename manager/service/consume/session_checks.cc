@@ -42,7 +42,7 @@ Status check_nack(const v1::Operation& nack) {
   if (nack.dead() && nack.has_delay_ms()) {
     return bad_request("a nack makes the task dead or delays it, not both");
   }
-  return {};
+  return check_text("the fingerprint", nack.fingerprint());
 }
 
 Status check_save(const v1::Operation& save) {
@@ -58,6 +58,8 @@ Status check_save(const v1::Operation& save) {
     return bad_request("a step needs a checkpoint that is not empty");
   if (save.workflow().has_keep() && save.length() == 0)
     return bad_request("keep needs a checkpoint that is not empty");
+  if (save.kind() == v1::SAVE && !save.checkpoint() && !save.workflow().step_failure().empty())
+    return bad_request("a save with step_failure needs a checkpoint");
   if (save.kind() == v1::SAVE && !save.checkpoint() && !save.has_percent() &&
       save.progress().empty()) {
     return bad_request("a save needs progress or a checkpoint");

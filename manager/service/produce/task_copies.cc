@@ -30,7 +30,8 @@ Status verdict(const Status& status, const v1::ChannelAnswer& answer) {
           task.queue().empty()
               ? "the task has finished, and nothing of it is kept"
               : "the payload is not kept: queue " + task.queue() +
-                    " keeps the payloads of finished tasks only if it is set to keep all");
+                    " keeps the payloads of finished tasks only up to its keep_payload_bytes, "
+                    "unless it is set to keep all");
     case v1::QUARANTINED:
       return Status(ErrorCode::kConflict, "the task is quarantined: its payload cannot be read");
     case v1::VOID:

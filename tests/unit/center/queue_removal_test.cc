@@ -65,7 +65,7 @@ TEST_CASE("a queue in which all has finished is removed, with its settings, keys
   const TaskId again = w.world.add(w.m, {.key = "k"});
   REQUIRE(again);
   const QueueDetailView queue = w.world.ledger().find_queue("q").value();
-  CHECK(queue.settings == QueueSettings{.keep_unfinished_keys = true});
+  CHECK(queue.settings == QueueSettings{.keep_unfinished_keys = true, .keep_payload_bytes = 4096});
   CHECK(queue.queue.created == 1);
   CHECK(queue.queue.done == 0);
   w.world.restart();
