@@ -30,6 +30,8 @@ export const toView = (view: string, query: Query = {}) =>
   `#/${view}${queryText(query).replaceAll("%3A", ":").replaceAll("%20", "+")}`;
 export const toTasks = (...terms: string[]) => toView("tasks", { q: terms.join(" ").trim() });
 export const toTask = (id: string) => `#/tasks/${id}`;
+export const toFunction = (queue: string, type: string, span?: string) =>
+  toView("functions", { queue, type, span: span === "day" ? span : undefined });
 export const toQueue = (name: string) => `#/queues/${encodeURIComponent(name)}`;
 export const toSchedule = (name: string) => `#/schedules/${encodeURIComponent(name)}`;
 export const toTopic = (name: string) => `#/topics/${encodeURIComponent(name)}`;

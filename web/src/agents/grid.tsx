@@ -3,9 +3,10 @@
 import { orderAgent } from "../actions";
 import { AGENT_STATES, type Agent, type AgentOrder, type HeldTask } from "../api/types";
 import { may } from "../live/caller";
+import { ShortCall } from "../parts/call";
 import { Bar, NodeLabel } from "../parts/state";
 import { Foreign } from "../parts/text";
-import { toTask, toView } from "../route";
+import { toView } from "../route";
 import { words } from "../words";
 import { duration, number } from "../words/format";
 import { openMigration } from "./migration";
@@ -42,9 +43,7 @@ function Running({ task }: { task: HeldTask }) {
   const detail = migrating ? [phases.MIGRATING, migratingTo].filter(Boolean).join(" → ") : progress;
   return (
     <li data-task={taskId}>
-      <a class="foreign" dir="auto" href={toTask(taskId)} title={`${taskId} ${taskType}`}>
-        {taskName || taskId}
-      </a>
+      <ShortCall taskId={taskId} type={taskType} name={taskName} />
       <small title={`${labels.priority} ${priority}`}>P{priority}</small>
       <small data-state={migrating ? "delayed" : undefined}>
         <Foreign text={detail} />

@@ -25,6 +25,7 @@ import type {
   TaskPage,
   Topic,
   TopicEvent,
+  TypeList,
 } from "./types";
 
 const DEADLINE_MS = 15_000;
@@ -50,6 +51,15 @@ export const isRefusal = (error: unknown, code: string) => error instanceof Refu
 export function noneIfRefused(error: unknown): never[] {
   const status = error instanceof Refusal ? error.status : 0;
   if (status === 403 || status === 404 || isRefusal(error, "unsupported_version")) return [];
+  throw error;
+}
+
+/** The manager lacks the route, or the center the feature. */
+export const isTooOld = (error: unknown) =>
+  isRefusal(error, "unsupported_version") || (error instanceof Refusal && error.status === 404);
+
+export function nullIfTooOld(error: unknown): null {
+  if (isTooOld(error)) return null;
   throw error;
 }
 
@@ -148,6 +158,10 @@ export const api = {
   exchanges: async () => (await get<Answers["/exchanges"]>("/exchanges")).exchanges,
   exchange: (name: string) => get<Exchange>(`/exchanges/${encodeURIComponent(name)}`),
 
+  types: (query: Query) => get<TypeList>("/types", query),
+  calls: async (ids: string[]) => (await get<Answers["/calls"]>("/calls", { tasks: ids.join() })).calls,
+  tasks: (query: Query) => get<TaskPage>("/tasks", query),
+
   create: (fields: object) => post<{ taskId: string }>("/tasks", fields),
   task: async (id: string) => parseExactly(await (await request(apiUrl(task(id)))).text()) as Task,
   signal: (id: string, name: string, json: string) => send("POST", `${task(id)}/signals/${segment(name)}`, json),
@@ -164,6 +178,7 @@ export const api = {
   migrate: (id: string, how: { to?: string; token?: string; now?: boolean }) => post<Task>(`${task(id)}/migrate`, how),
   logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
+  errorGroups: (query: Query) => get<Answers["/dead/groups"]>("/dead/groups", query),
   deadGroups: () => get<Answers["/dead/reasons"]>("/dead/reasons", { similar: "true" }),
 };
 

@@ -22,6 +22,10 @@ export type State = Schemas["State"];
 export type Step = Schemas["Change"];
 export type Subscription = Schemas["Subscription"];
 export type Task = Schemas["Task"];
+export type TaskType = Schemas["TaskType"];
+export type TypeFigures = Schemas["TypeFigures"];
+export type ErrorGroup = Schemas["DeadGroup"];
+export type TaskHeaders = Schemas["TaskHeaders"];
 export type TaskPage = Schemas["TaskPage"];
 export type Topic = Schemas["Topic"];
 export type TopicEvent = Schemas["TopicEvent"];
@@ -35,6 +39,7 @@ export type HeldTask = Worker["tasks"][number];
 export type Info = Answers["/info"];
 export type LogPage = Omit<Answers["/tasks/{id}/logs"], "ended">;
 export type Past = Answers["/past"];
+export type TypeList = Answers["/types"];
 
 /** The page also makes problems of its own, which have only these fields. */
 export type Problem = Pick<Schemas["Problem"], "code" | "detail"> & Partial<Schemas["Problem"]>;

@@ -3,6 +3,8 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { Migration } from "../agents/migration";
 import { Refusal } from "../api/rest";
+import { FunctionView } from "../functions/function";
+import { FunctionsView } from "../functions/list";
 import { loggedOut, mayOpen } from "../live/caller";
 import { secondsSince } from "../live/clock";
 import { center, hasElections, own } from "../live/cluster";
@@ -37,6 +39,15 @@ function View({ view, item, query }: Route) {
   switch (view) {
     case "overview":
       return <Overview />;
+    case "functions": {
+      const { queue, type } = query;
+      const span = query.span === "day" ? "day" : "hour";
+      return queue && type ? (
+        <FunctionView queue={queue} type={type} span={span} />
+      ) : (
+        <FunctionsView queue={queue} span={span} />
+      );
+    }
     case "tasks":
       return <TasksView text={query.q ?? ""} cursor={query.cursor} />;
     case "queues":
@@ -86,7 +97,9 @@ export function App() {
   const main = useRef<HTMLElement>(null);
   const shown = shownFor(route.value.view);
   const known = VIEWS.find(([view]) => view === shown);
-  const title = [route.value.item, known && words().views[known[0]], "Baton"].filter(Boolean).join(" · ");
+  const title = [route.value.item || route.value.query.type, known && words().views[known[0]], "Baton"]
+    .filter(Boolean)
+    .join(" · ");
   useLayoutEffect(() => {
     document.title = title;
   }, [title]);

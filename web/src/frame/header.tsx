@@ -3,7 +3,7 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import { isTaskId } from "../filter";
 import { mayOpen, maySome } from "../live/caller";
-import { center } from "../live/cluster";
+import { center, isTuckedAway } from "../live/cluster";
 import { streaming } from "../live/stream";
 import { Mark } from "../parts/state";
 import { go, route, toTask, toTasks, toView } from "../route";
@@ -122,7 +122,7 @@ export function Header() {
         <Tools />
       </div>
       <nav aria-label={frame.views}>
-        {VIEWS.filter(([view]) => mayOpen(view)).map(([view]) => (
+        {VIEWS.filter(([view]) => mayOpen(view) && (view === shown || !isTuckedAway(view))).map(([view]) => (
           <a
             key={view}
             ref={view === shown ? bringIntoView : undefined}

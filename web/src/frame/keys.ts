@@ -5,15 +5,17 @@ import { go, toView } from "../route";
 /** In the order of the navigation, each with the letter that follows "g". */
 export const VIEWS = [
   ["overview", "o"],
+  ["functions", "f"],
   ["tasks", "t"],
   ["queues", "q"],
   ["schedules", "s"],
-  ["topics", "p"],
-  ["exchanges", "b"],
   ["dead", "d"],
   ["workers", "w"],
   ["events", "e"],
   ["cluster", "c"],
+  // These two appear once the cluster has one, and move nothing aside here.
+  ["topics", "p"],
+  ["exchanges", "b"],
   ["new", "n"],
 ] as const;
 

@@ -25,5 +25,5 @@ export const maySome = (right: Right) => patternsOf(right).length > 0;
 
 export function mayOpen(view: string): boolean {
   if (view === "new") return maySome("produce");
-  return view === "overview" || view === "cluster" ? may("look") : maySome("look");
+  return view === "cluster" ? may("look") : maySome("look");
 }

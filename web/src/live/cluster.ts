@@ -1,7 +1,7 @@
 // Cluster queries shared by several views, and whether the page's own manager and the center can be reached.
 
 import { computed, effect } from "@preact/signals";
-import { api, Refusal } from "../api/rest";
+import { api, noneIfRefused, Refusal } from "../api/rest";
 import type { Center, CenterMember, Worker } from "../api/types";
 import { caller, loggedOut, may, maySome } from "./caller";
 import { visible } from "./clock";
@@ -109,12 +109,25 @@ export const useWorkers = (cursor?: string) =>
   });
 
 /** Of one queue, or of the cluster. */
-export const usePast = (queue?: string) => usePoll(() => api.past(queue, "hour"), { every: 5, after: anyNews });
+export const usePast = (queue?: string) =>
+  usePoll(() => api.past(queue, "hour"), { every: 5, after: anyNews, only: () => may("look", queue) });
+
+const hasAny = (list: () => Promise<unknown[]>) =>
+  started(
+    new Poll(async () => (await list().catch(noneIfRefused)).length > 0, { every: 60, only: () => maySome("look") }),
+  );
+const FILLED = new Map([
+  ["topics", hasAny(api.topics)],
+  ["exchanges", hasAny(api.exchanges)],
+]);
+
+/** The navigation leaves out topics and exchanges until the cluster has one. */
+export const isTuckedAway = (view: string) => FILLED.has(view) && !FILLED.get(view)?.value.data;
 
 const NATURAL_ORDER = new Intl.Collator("en", { numeric: true });
 export const byName = (a: Worker, b: Worker) => NATURAL_ORDER.compare(a.name, b.name);
 
-function touchesDead(news: News): boolean {
+export function touchesDead(news: News): boolean {
   if (news.kind === "skipped") return Boolean(news.byState.dead);
   return news.kind === "task" && (news.state === "dead" || news.from === "dead");
 }

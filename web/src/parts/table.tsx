@@ -10,6 +10,8 @@ export interface Column<Row> {
   cell: (row: Row) => ComponentChildren;
   /** Its width (see styles/parts.css), "right" for numbers, "wide" if narrow screens do without it. */
   look?: string;
+  /** Set if the rows are sorted by it. */
+  order?: "ascending" | "descending";
 }
 
 interface TableProps<Row> {
@@ -41,8 +43,8 @@ export function Table<Row>({ label, columns, rows, rowKey, isStale, empty }: Tab
     <table aria-label={label}>
       <thead>
         <tr>
-          {columns.map(({ head, look }) => (
-            <th scope="col" class={look}>
+          {columns.map(({ head, look, order }) => (
+            <th scope="col" class={look} aria-sort={order}>
               {head}
             </th>
           ))}

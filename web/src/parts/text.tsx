@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import type { Explanation } from "../api/types";
 import { secondsSince } from "../live/clock";
 import { center } from "../live/cluster";
-import { toQueue, toSchedule, toTask, toTopic } from "../route";
+import { toFunction, toQueue, toSchedule, toTask, toTopic } from "../route";
 import { asSentence, errorText, words } from "../words";
 import { clock, duration, moment, withDurations } from "../words/format";
 
@@ -27,6 +27,12 @@ export const QueueLink = ({ name }: { name?: string }) =>
       {name}
     </a>
   ) : null;
+
+export const FunctionLink = ({ queue, type, span }: { queue: string; type: string; span?: string }) => (
+  <a class="foreign" dir="auto" href={toFunction(queue, type, span)} title={type}>
+    {type}
+  </a>
+);
 
 export const TopicLink = ({ name }: { name: string }) => (
   <a class="foreign" href={toTopic(name)} title={name}>
@@ -69,6 +75,8 @@ export function Trouble({ error }: { error: unknown }) {
     </p>
   ) : null;
 }
+
+export const TooOld = () => <p class="muted">{words().frame.tooOld}</p>;
 
 /** Names with their values; those without a value are left out. */
 export function Facts({ facts }: { facts: [name: string, value: ComponentChildren][] }) {

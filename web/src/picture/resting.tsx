@@ -3,6 +3,7 @@ import { findTasks } from "../api/rest";
 import type { Manager, Task, Worker } from "../api/types";
 import { term } from "../filter";
 import { anyNews, usePoll } from "../live/poll";
+import { ShortCall } from "../parts/call";
 import { Mark, Progress } from "../parts/state";
 import { toTask, toTasks } from "../route";
 import { words } from "../words";
@@ -27,8 +28,10 @@ export function Waiting({ manager, waiting }: { manager: Manager; waiting: Task[
   if (shown.length === 0) return null;
   return (
     <ul class="at-manager">
-      {shown.toReversed().map(({ taskId, taskName, state, priority }) => {
-        const label = [taskName, taskId, states[state], `${labels.priority} ${priority}`].filter(Boolean).join(" · ");
+      {shown.toReversed().map(({ taskId, taskName, taskType, state, priority }) => {
+        const label = [taskName ?? taskType, taskId, states[state], `${labels.priority} ${priority}`]
+          .filter(Boolean)
+          .join(" · ");
         return (
           <li key={taskId} data-task={taskId}>
             <a href={toTask(taskId)} title={label} aria-label={label}>
@@ -52,11 +55,9 @@ export function Held({ worker: { name, claims, tasks } }: { worker: Worker }) {
   if (shown.length === 0) return null;
   return (
     <ul class="on-worker">
-      {shown.map(({ taskId, taskName, priority, percent, migrating, heldFor }) => (
+      {shown.map(({ taskId, taskName, taskType = "", priority, percent, migrating, heldFor }) => (
         <li key={taskId} data-task={taskId}>
-          <a class="foreign" dir="auto" href={toTask(taskId)} title={taskId}>
-            {taskName || taskId}
-          </a>
+          <ShortCall taskId={taskId} type={taskType} name={taskName} />
           {priority && <small title={`${labels.priority} ${priority}`}>P{priority}</small>}
           {migrating ? (
             <small data-state="delayed">{phases.MIGRATING}</small>

@@ -4,8 +4,9 @@ import type { Schedule, Task } from "../api/types";
 import { term } from "../filter";
 import { may } from "../live/caller";
 import { usePoll } from "../live/poll";
+import { Call } from "../parts/call";
 import { type Column, Placeholder, Table } from "../parts/table";
-import { Facts, Foreign, QueueLink, Section, TaskLink, Trouble } from "../parts/text";
+import { Facts, Foreign, QueueLink, Section, Trouble } from "../parts/text";
 import { toTasks } from "../route";
 import { useTaskColumns } from "../views/task-columns";
 import { Bytes, payloadOf } from "../views/task-content";
@@ -76,11 +77,11 @@ function Definition({ schedule }: Props) {
           schedules.lastRun,
           lastRun && (
             <>
-              <LastRun run={lastRun} /> <TaskLink id={lastRun.taskId} />
+              <LastRun run={lastRun} /> <Call taskId={lastRun.taskId} />
             </>
           ),
         ],
-        [schedules.unfinished, unfinishedRun && <TaskLink id={unfinishedRun} />],
+        [schedules.unfinished, unfinishedRun && <Call taskId={unfinishedRun} />],
         [schedules.app, schedule.app],
         [schedules.user, schedule.user],
         [schedules.options, options.length > 0 && options],

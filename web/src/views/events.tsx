@@ -7,9 +7,10 @@ import { hasElections } from "../live/cluster";
 import { asJournal, ENTRIES_MAX, type Entry, happened, type Journal, journal } from "../live/journal";
 import { usePoll } from "../live/poll";
 import { streamFilter } from "../live/stream";
+import { Call } from "../parts/call";
 import { StateCounts, TaskLabel } from "../parts/state";
 import { FilterForm, Pages, Placeholder } from "../parts/table";
-import { Clock, Foreign, QueueLink, TaskLink, Trouble } from "../parts/text";
+import { Clock, Foreign, QueueLink, Trouble } from "../parts/text";
 import { toView } from "../route";
 import { causeText, typeNamed, words } from "../words";
 import { number } from "../words/format";
@@ -105,7 +106,7 @@ function Cells({ row: { news, routine }, brief }: { row: Row; brief: boolean }) 
     <>
       {time}
       <td>
-        <TaskLink id={news.taskId} />
+        <Call taskId={news.taskId} type={news.taskType ?? ""} />
       </td>
       <td class="wide">
         <NewState news={news} />
@@ -155,7 +156,7 @@ function EventTable({ shown, rows }: { shown?: Journal; rows?: number }) {
       <thead>
         <tr>
           <th class="w-s">{labels.time}</th>
-          <th class="w-id">{labels.task}</th>
+          <th class="w-event-call">{labels.task}</th>
           <th class="w-m wide">{labels.state}</th>
           <th>{labels.happened}</th>
           <th class="w-m wide who">{labels.worker}</th>

@@ -2,8 +2,10 @@
 import type { ComponentChildren } from "preact";
 import { api, LIMIT_MAX, Refusal } from "../api/rest";
 import type { Past, Queue } from "../api/types";
-import { mayOpen } from "../live/caller";
+import { ImportantFunctions } from "../functions/list";
+import { may, mayOpen } from "../live/caller";
 import { center, useManagers, usePast, useWorkers } from "../live/cluster";
+import { rateText, useGrowth } from "../live/growth";
 import { anyNews, usePoll } from "../live/poll";
 import { isYounger, perSecond, quietFor, rate, sum, UNIT_SECONDS } from "../live/rate";
 import { Chart, type Line } from "../parts/chart";
@@ -31,9 +33,11 @@ function Figure({ name, value = "–", past, line, children }: FigureProps) {
     <div>
       <dt>{name}</dt>
       <dd class="value">{value}</dd>
-      <dd>
-        <Chart small label={name} past={past} lines={[line]} />
-      </dd>
+      {may("look") && (
+        <dd>
+          <Chart small label={name} past={past} lines={[line]} />
+        </dd>
+      )}
       <dd class="beneath">{children}</dd>
     </div>
   );
@@ -63,11 +67,41 @@ function Done({ past }: { past?: Past }) {
   );
 }
 
+/** The cluster's past needs the right to look at all queues. Without it, the browser measures the rate. */
+function DoneInOwnQueues({ queues, time }: { queues?: Queue[]; time?: number }) {
+  const { overview } = words();
+  const growth = useGrowth(time, queues && [["all", sum(queues, (queue) => queue.done)]]);
+  return (
+    <Figure name={overview.done} value={rateText(growth("all"))} line={{ state: "done", values: [] }}>
+      {overview.ownQueues}
+    </Figure>
+  );
+}
+
+function totalsOf(queues?: Queue[]): Partial<Record<"claimed" | "waiting" | "blocked", number>> {
+  if (may("look")) return center.value.data ?? {};
+  if (!queues) return {};
+  return {
+    claimed: sum(queues, (queue) => queue.claimed),
+    waiting: sum(queues, (queue) => queue.ready + queue.delayed),
+    blocked: sum(queues, (queue) => queue.blocked),
+  };
+}
+
 const fails = (queue: Queue) => isFailing(queue) || (isStalled(queue) && !queue.paused);
 
-function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; past?: Past; older: boolean }) {
+interface FiguresProps {
+  queues?: Queue[];
+  /** When the queues were read. */
+  time?: number;
+  lag: number;
+  past?: Past;
+  older: boolean;
+}
+
+function Figures({ queues, time, lag, past, older }: FiguresProps) {
   const { labels, overview } = words();
-  const { claimed, waiting, blocked = 0 } = center.value.data ?? {};
+  const { claimed, waiting, blocked = 0 } = totalsOf(queues);
   const oldest = queues?.filter((queue) => queue.ready).sort((a, b) => b.oldestReadyAge - a.oldestReadyAge)[0];
   const retrying = sum(queues ?? [], (queue) => queue.retrying);
   const suspended = sum(queues ?? [], (queue) => queue.suspended ?? 0);
@@ -95,7 +129,7 @@ function Figures({ queues, lag, past, older }: { queues?: Queue[]; lag: number; 
         {suspended > 0 && <a href={toTasks("state:blocked")}>{overview.suspended(suspended)}</a>}{" "}
         {lag > 0 && <a href={toView("topics")}>{overview.inTopics(lag)}</a>}
       </Figure>
-      <Done past={past} />
+      {may("look") ? <Done past={past} /> : <DoneInOwnQueues queues={queues} time={time} />}
       <Figure
         name={overview.failing}
         value={queues && !older ? overview.queues(queues.filter(fails).length) : undefined}
@@ -145,8 +179,8 @@ export function Overview() {
   return (
     <>
       <h1 class="spoken">{views.overview}</h1>
-      <Trouble error={error ?? managers.error} />
-      <Figures queues={data?.queues} lag={lagOf(topics.data?.topics)} past={past.data} older={older} />
+      <Trouble error={error ?? (may("look") && managers.error)} />
+      <Figures queues={data?.queues} time={time} lag={lagOf(topics.data?.topics)} past={past.data} older={older} />
       <Needs
         queues={data?.queues}
         managers={managers.data}
@@ -155,6 +189,7 @@ export function Overview() {
         past={past.data}
         older={older}
       />
+      <ImportantFunctions />
       {past.data && isIdle(past.data) && mayOpen("new") && (
         <div class="empty">
           <p>{overview.idle}</p>
@@ -162,7 +197,7 @@ export function Overview() {
         </div>
       )}
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
-      <Picture managers={managers.data} workers={workers} workerPlaces={6} />
+      {may("look") && <Picture managers={managers.data} workers={workers} workerPlaces={6} />}
       <BusiestQueues queues={data?.queues} time={time} topics={topics.data?.topics} />
       <LatestEvents rows={8} />
     </>

@@ -5,8 +5,7 @@ import type { Past, Span, State } from "../api/types";
 import { usePast } from "../live/cluster";
 import { usePoll } from "../live/poll";
 import { type Counter, perSecond, rate, UNIT_SECONDS, unitFor } from "../live/rate";
-import { Chart, type Line } from "../parts/chart";
-import { Mark } from "../parts/state";
+import { ChartPanel } from "../parts/chart";
 import { Trouble } from "../parts/text";
 import { route, toView } from "../route";
 import { words } from "../words";
@@ -17,30 +16,6 @@ const COUNTERS: [Counter, State][] = [
   ["done", "done"],
   ["failed", "dead"],
 ];
-
-function Panel({
-  title,
-  past,
-  lines,
-}: {
-  title: string;
-  past?: Past;
-  lines: (Line & { name: string; now: string })[];
-}) {
-  return (
-    <div class="panel">
-      <p class="legend">
-        {lines.map(({ state, name, now }) => (
-          <span key={name}>
-            <Mark state={state} /> {name} <strong>{now}</strong>
-          </span>
-        ))}
-      </p>
-      <Chart label={title} past={past} lines={lines} />
-      <small>{title}</small>
-    </div>
-  );
-}
 
 /** The legends tell the present, so they come from the hour whatever is drawn. */
 function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
@@ -65,8 +40,8 @@ function Charts({ drawn, hour }: { drawn?: Past; hour?: Past }) {
   });
   return (
     <div class="columns">
-      <Panel title={past.flow(rates[unit])} past={drawn} lines={flows} />
-      <Panel
+      <ChartPanel title={past.flow(rates[unit])} past={drawn} lines={flows} />
+      <ChartPanel
         title={past.level}
         past={drawn}
         lines={[

@@ -6,7 +6,7 @@ import { api } from "../api/rest";
 import { type Queue, STRATEGIES, type Topic } from "../api/types";
 import { term } from "../filter";
 import { may } from "../live/caller";
-import { byName, hasElections, useWorkers } from "../live/cluster";
+import { byName, hasElections, isTuckedAway, useWorkers } from "../live/cluster";
 import { rateText, useGrowth } from "../live/growth";
 import { usePoll } from "../live/poll";
 import { Mark, NodeLabel } from "../parts/state";
@@ -115,6 +115,11 @@ export function QueuesView({ prefix, cursor }: { prefix?: string; cursor?: strin
     <>
       <div class="title">
         <h1>{views.queues}</h1>
+        {(["topics", "exchanges"] as const).filter(isTuckedAway).map((view) => (
+          <a key={view} href={toView(view)}>
+            {views[view]}
+          </a>
+        ))}
         <FilterForm fields={{ prefix: queues.prefix }} />
       </div>
       <Trouble error={error} />

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useMemo, useRef } from "preact/hooks";
 import type { Task } from "../api/types";
+import { useCall } from "../live/calls";
 import { secondsSince } from "../live/clock";
 import { Copy } from "../parts/copy";
 import { Progress, TaskLabel } from "../parts/state";
@@ -17,12 +18,16 @@ export const PREVIEW = 120;
 /** Its cell is falsy for a task of which it has nothing to tell. */
 type Line = [head: string, cell: (task: Task) => ComponentChildren];
 
-function Title({ task: { taskId, taskName, payloadStart } }: { task: Task }) {
+function Title({ task: { taskId, taskName, taskType = "", payloadStart } }: { task: Task }) {
+  const call = useCall(taskId, taskType);
   return (
     <div class="task-title">
       <a href={toTask(taskId)}>
-        <Foreign text={taskName} /> <span class="id">{taskId}</span>
-        {!taskName && (
+        <Foreign text={call ?? taskName} />{" "}
+        <span class="task-id">
+          <span class="id">{taskId}</span> {call && <Foreign text={taskName} />}
+        </span>
+        {!call && !taskName && (
           <span class="narrow muted">
             <Foreign text={payloadStart} />
           </span>
@@ -41,11 +46,11 @@ function Countdown({ seconds }: { seconds: number }) {
   return <span>{duration(Math.max(0, seconds - secondsSince(told))).replace(/(?<=\d) /g, "\u00a0")}</span>;
 }
 
-function linesByLook(): [look: string, ...lines: Line[]][] {
+function linesByLook(hasCalls: boolean): [look: string, ...lines: Line[]][] {
   const { labels, task: names } = words();
   const text = (value?: string) => value && <Foreign text={value} />;
   return [
-    ["w-title", [labels.task, (task) => <Title task={task} />]],
+    [hasCalls ? "w-call" : "w-title", [labels.task, (task) => <Title task={task} />]],
     [
       "w-m",
       [labels.state, (task) => <TaskLabel task={task} />],
@@ -53,13 +58,14 @@ function linesByLook(): [look: string, ...lines: Line[]][] {
     ],
     [
       "wide",
-      [labels.payload, ({ payloadStart }) => payloadStart && <code>{text(payloadStart)}</code>],
+      // The call shows the payload of a task with a type, and masks its secrets.
+      [labels.payload, ({ payloadStart, taskType }) => !taskType && payloadStart && <code>{text(payloadStart)}</code>],
       [labels.reason, (task) => text(task.reason)],
     ],
     [
       "w-eighth wide",
       [labels.queue, (task) => task.queue && <QueueLink name={task.queue} />],
-      [labels.type, (task) => text(task.taskType && typeText(task.taskType))],
+      [labels.type, ({ taskType = "" }) => typeText(taskType) !== taskType && text(typeText(taskType))],
     ],
     [
       "w-eighth wide",
@@ -82,7 +88,8 @@ function linesByLook(): [look: string, ...lines: Line[]][] {
 /** A line that was filled once stays, so that the table does not change back and forth. */
 export function useTaskColumns(tasks: Task[] = []): Column<Task>[] {
   const filled = useRef(new Set<string>()).current;
-  return linesByLook().flatMap(([look, ...all], column) => {
+  if (tasks.some((task) => task.taskType)) filled.add("calls");
+  return linesByLook(filled.has("calls")).flatMap(([look, ...all], column) => {
     const lines = all.filter(([, cell], line) => {
       if (tasks.some(cell)) filled.add(`${column} ${line}`);
       return filled.has(`${column} ${line}`);

@@ -2,9 +2,11 @@
 import type { ComponentChildren } from "preact";
 import { useMemo } from "preact/hooks";
 import { contentUrl, readContent } from "../api/rest";
+import type { TaskHeaders as StoredHeaders } from "../api/types";
 import { usePoll } from "../live/poll";
 import { Copy } from "../parts/copy";
-import { indented } from "../parts/json";
+import { indented, parseExactly } from "../parts/json";
+import { maskedText } from "../parts/secrets";
 import { Section, Trouble } from "../parts/text";
 import { words } from "../words";
 import { size } from "../words/format";
@@ -78,14 +80,18 @@ export function Content({ id, part }: { id: string; part: "payload" | "result" }
   );
 }
 
-/** The server's own JSON, which keeps every digit. Most tasks have no headers, and the payload tells of trouble. */
+/** Most tasks have no headers, and the payload tells of trouble. Those in an unknown format are shown as bytes. */
 export function TaskHeaders({ id }: { id: string }) {
   const { data } = usePoll(() => readContent(contentUrl(id, "headers")), { every: Infinity });
-  const text = useMemo(() => (data ? indented(new TextDecoder().decode(data)) : ""), [data]);
-  if (!text || !JSON.parse(text).headersBase64) return null;
+  const stored = useMemo(() => data && (parseExactly(new TextDecoder().decode(data)) as StoredHeaders), [data]);
+  if (!stored?.headersBase64) return null;
+  const { properties, headers, ...route } = stored.amqp ?? {};
+  const named = [route, properties, headers, stored.headers].flatMap((part) => Object.entries(part ?? {}));
+  const text = named.map(([name, value]) => `${name}: ${maskedText(name, value)}`).join("\n");
+  const bytes = payloadOf({ payloadBase64: stored.headersBase64 });
   return (
     <Section title={words().labels.headers}>
-      <Shown text={text} copied={text} />
+      {text ? <Shown text={text} copied={text} /> : <Bytes data={bytes} length={bytes.length} />}
     </Section>
   );
 }

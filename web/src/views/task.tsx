@@ -3,16 +3,28 @@
 import { actionsOn, actOnChosen, asksForForce, diedOfChildren, forceRedrive, requestCancel, retry } from "../actions";
 import { openMigration } from "../agents/migration";
 import { silence } from "../agents/standing";
-import { api, findTasks, LIMIT_MAX } from "../api/rest";
+import { api, findTasks, isRefusal, LIMIT_MAX } from "../api/rest";
 import type { Explanation, State, Task } from "../api/types";
 import { term } from "../filter";
 import { may, mayOpen } from "../live/caller";
+import { useCall } from "../live/calls";
 import { newsOf, usePoll } from "../live/poll";
 import { TaskLog } from "../logs/task-log";
+import { Call } from "../parts/call";
 import { Copy } from "../parts/copy";
 import { TaskLabel } from "../parts/state";
 import { Placeholder, Table } from "../parts/table";
-import { Age, explanationText, Facts, QueueLink, ScheduleLink, Section, TaskLink, Trouble } from "../parts/text";
+import {
+  Age,
+  explanationText,
+  Facts,
+  Foreign,
+  FunctionLink,
+  QueueLink,
+  ScheduleLink,
+  Section,
+  Trouble,
+} from "../parts/text";
 import { toTasks } from "../route";
 import { useScheduleOf } from "../schedules/watch";
 import { isTimeout, typeText, words } from "../words";
@@ -46,7 +58,7 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
   const { signal, step, children, until } = task.waitsFor ?? {};
   const { taskType = "" } = task;
   const schedule = useScheduleOf(task);
-  const link = (id?: string) => id && <TaskLink id={id} />;
+  const link = (id?: string) => id && <Call taskId={id} />;
   const span = (seconds?: number) => seconds && duration(seconds);
   return (
     <Facts
@@ -54,7 +66,15 @@ function TaskFacts({ task, waitsFor }: { task: Task; waitsFor?: string }) {
         [labels.name, task.taskName],
         [schedules.schedule, schedule && <ScheduleLink name={schedule} />],
         [labels.queue, task.queue && mayOpen("queues") ? <QueueLink name={task.queue} /> : task.queue],
-        [labels.type, [...new Set([typeText(taskType), taskType])].join(" · ")],
+        [
+          labels.type,
+          taskType && (
+            <>
+              {typeText(taskType) !== taskType && `${typeText(taskType)} · `}
+              {task.queue && may("look", task.queue) ? <FunctionLink queue={task.queue} type={taskType} /> : taskType}
+            </>
+          ),
+        ],
         [labels.labels, task.labels?.join(", ")],
         [labels.status, <code>{task.status}</code>],
         [
@@ -219,17 +239,19 @@ function Explained({ task, explanation, saved }: Known) {
 export function TaskView({ id }: { id: string }) {
   const { data, error } = usePoll(loaderOf(id), { every: 2, after: newsOf(id), soonest: 0.5 });
   const [task, explanation] = data ?? [];
+  const call = useCall(id, task?.taskType ?? "");
   const saved = useSaved(explanation && task);
   return (
     <>
       <div class="title">
-        <h1>
-          {words().labels.task} <code>{id}</code>
+        <h1 class={call && "called"}>
+          {call ? <Foreign text={call} /> : words().labels.task} <code>{id}</code>
           <Copy text={id} /> <span aria-live="polite">{task && <TaskLabel task={task} />}</span>
         </h1>
         {task && explanation && <Buttons task={task} explanation={explanation} saved={saved.data} />}
       </div>
       <Trouble error={error} />
+      {!task && isRefusal(error, "not_found") && <p class="muted">{words().search.numberHint(id)}</p>}
       {task && explanation ? (
         <>
           <Explained task={task} explanation={explanation} saved={saved.data} />

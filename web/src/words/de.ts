@@ -10,6 +10,7 @@ export const de: Words = {
   name: "Deutsch",
   views: {
     overview: "Überblick",
+    functions: "Funktionen",
     tasks: "Aufgaben",
     queues: "Queues",
     schedules: "Zeitpläne",
@@ -53,6 +54,8 @@ export const de: Words = {
       `Chaos ist an (${plan}): Aufgaben kommen absichtlich spät oder doppelt, und Verbindungen reißen ab. Zeitüberschreitungen nach 3 s gehören dazu.`,
     reconnecting: (age) => `Verbinde neu (letzte Nachricht vor ${age}).`,
     noView: "Unter dieser Adresse gibt es nichts.",
+    tooOld:
+      "Dafür ist eine neuere Version von Baton nötig. Es erscheint, sobald alle Center und Manager aktualisiert sind.",
     firstPage: "Erste Seite",
     nextPage: "Nächste Seite",
     filter: "Filtern",
@@ -66,7 +69,8 @@ export const de: Words = {
     select: "Zeile auswählen",
     letIn: "Neue Zeilen zeigen",
     pause: "Ereignisse anhalten",
-    filters: "Suche nach einer ID, einem Teil des Namens oder mit diesen Filtern:",
+    filters:
+      "Suche nach einer ID, einer Funktion, einem Teil des Namens, einem Feld der Nutzdaten oder einem Header, auch zusammen:",
   },
   labels: {
     task: "Aufgabe",
@@ -167,6 +171,7 @@ export const de: Words = {
     inTopics: (n) => `${number(n)} noch in Topics`,
     failing: "Mit Fehlern",
     busiest: "Aktivste Queues",
+    ownQueues: "in den Queues, die du sehen darfst",
     queues: (n) => counted(n, "Queue", "Queues"),
     deadTasks,
   },
@@ -333,6 +338,7 @@ export const de: Words = {
   },
   form: {
     presets: "Vorlagen",
+    chooseFunction: "Wähle eine Funktion, die ein Worker kennt …",
     preset: {
       hello: "Hallo",
       mail: "E-Mail",
@@ -564,6 +570,10 @@ export const de: Words = {
     revert: "Zurücksetzen",
     saved: (queue, n) => `${counted(n, "Einstellung", "Einstellungen")} von ${queue} geändert.`,
     drop: "Weniger aufbewahren als bisher?",
+    dropPayloads:
+      "Beendete Aufgaben behalten weniger oder keine Nutzdaten, und die Suche findet nur solche mit Nutzdaten.",
+    keepEndsPayloads:
+      "Wer wählt, was aufbewahrt wird, setzt damit die Größe aufbewahrter Nutzdaten auf 0, außer sie wird mit geändert.",
     dropMeans:
       "Beendete oder tote Aufgaben, Ergebnisse und Idempotenzschlüssel über dem neuen Limit werden sofort verworfen.",
     groups: {
@@ -597,6 +607,7 @@ export const de: Words = {
       keep: "Aufbewahrt werden",
       keepAge: "Aufbewahrt für",
       keepCount: "Höchste Anzahl",
+      keepPayloadBytes: "Nutzdaten bleiben beim Ergebnis bis",
       keepBytes: "Größe alles Aufbewahrten",
       outputBytes: "Ausgabe eines Befehls im Ergebnis",
       logBytes: "Log pro Versuch",
@@ -625,15 +636,73 @@ export const de: Words = {
       free: "wird wieder frei",
     },
   },
+  functions: {
+    function: "Funktion",
+    all: (n, shown) => (n > shown ? `Alle ${number(n)} Funktionen` : "Alle Funktionen"),
+    none: "Noch keine Funktionen. Eine Funktion ist der Typ einer Aufgabe und erscheint hier mit ihrer ersten Aufgabe oder ihrem ersten Worker.",
+    firstOne: "Die Pakete für Python und JavaScript setzen den Typ selbst. In einer Shell:",
+    more: "Einige Funktionen fehlen, denn Zahlen gibt es nur für die 200 aktivsten.",
+    legend:
+      "Warten ist die Zeit von bereit bis vergeben, Lauf die Zeit von vergeben bis beendet. Die Hälfte der Versuche dauert höchstens p50, 95 % höchstens p95.",
+    failures: "Fehler",
+    failuresOf: (n, share, dead) => `${number(n)} (${share} der Versuche), ${tasks(dead)} gestorben`,
+    wait: "Warten",
+    run: "Lauf",
+    waitMeans: "Wartezeit, von bereit bis vergeben",
+    runMeans: "Laufzeit, von vergeben bis beendet",
+    failingFor: (age) => `Fehler seit ${age}`,
+    noWorker: "kein Worker kennt sie",
+    noneKnown: "keiner bekannt",
+    unserved: (n) =>
+      `Kein Worker kennt diese Funktion, und ${counted(n, "Aufgabe wartet", "Aufgaben warten")} darauf. Starte einen Worker, der sie hat, oder prüfe die Schreibweise ihres Namens.`,
+    unknown:
+      "Für diese Funktion gibt es keine Zahlen. Sie hatte zuletzt keine Aufgabe oder gehört nicht zu den 200 aktivsten.",
+    covers: (span) => `Die Zahlen reichen nur ${span} zurück.`,
+    deadTasks: "Tote Aufgaben",
+  },
+  search: {
+    searching: "Die Suche läuft …",
+    stopped: "Angehalten.",
+    pageFull: "Diese Seite ist voll.",
+    finished: "Fertig.",
+    progress: (hits, read) => `${number(hits)} gefunden, Nutzdaten von ${tasks(read)} gelesen.`,
+    backTo: (time) => `Zurück bis ${time} durchsucht.`,
+    stop: "Anhalten",
+    goOn: "Weitersuchen",
+    again: "Erneut suchen",
+    partial: (shards) =>
+      `Dieses Ergebnis ist unvollständig, es können Aufgaben fehlen.${shards && ` Diese Shards waren nicht durchsuchbar: ${shards}.`}`,
+    noneYet: "Bisher kein Treffer.",
+    onlyKept:
+      "Eine beendete Aufgabe wird nur gefunden, solange ihre Queue die Nutzdaten aufbewahrt. Bis zu welcher Größe und wie lange, steht in den Einstellungen der Queue.",
+    ofFunction: "Dies sind die Aufgaben der Funktion",
+    inNames: (word) => `In Aufgabennamen nach „${word}“ suchen`,
+    alike: "Funktionen mit einem solchen Namen:",
+    numberHint: (value) =>
+      `Um eine Aufgabe nach einem Argument zu finden, schreibe FELD=${value}, etwa customer=${value}.`,
+  },
   dead: {
     none: "Keine toten Aufgaben.",
-    varies: "auch mit anderen Zahlen",
+    varies: "die Gründe weichen voneinander ab",
     noReason: "ohne Angabe eines Grundes",
-    example: "Beispiel",
+    error: "Funktion und Fehler",
+    first: "Zuerst",
+    last: "Zuletzt",
+    traceback: "Traceback",
+    noLog: "Diese Aufgabe hat kein Log. Bekannt ist nur ihr Grund.",
+    example: "Von der zuletzt gestorbenen Aufgabe:",
     asList: "Als Liste zeigen",
-    more: "Dies sind die größten Gruppen der neuesten 10.000. Eine Aktion zählt zuerst ihre ganze Gruppe.",
+    allGroups: "Alle Gruppen",
+    more: "Dies sind die größten Gruppen der neuesten 10.000 toten Aufgaben. Weitere erscheinen, wenn diese erledigt sind.",
   },
-  workers: { holds: "Hält", heldFor: (held, left) => `seit ${held}, Lease ${left}`, others: "Andere Worker" },
+  workers: {
+    holds: "In Arbeit",
+    heldFor: (held, left) => `seit ${held}, Lease ${left}`,
+    others: "Andere Worker",
+    host: "Rechner",
+    anyType: "jede Funktion",
+    queues: (names) => `Queues: ${names}`,
+  },
   agents: {
     orders: {
       drain: {
@@ -766,6 +835,8 @@ export const de: Words = {
     back: "Zurück",
     yes: (label) => `Ja, ${label.toLowerCase()}`,
     wholeGroup: "Das gilt auch für Aufgaben, die bis zur Bestätigung zu dieser Gruppe kommen.",
+    onlyShown: "Aufgaben, die seit der Anzeige der Gruppe gestorben sind, bleiben unberührt.",
+    noLongerDead: (n) => `${counted(n, "Aufgabe hat", "Aufgaben haben")} die Gruppe inzwischen verlassen.`,
     replayed: "Hat ein Abonnement das Ereignis einer solchen Aufgabe erneut abgespielt, verfälscht sie das Ergebnis.",
     undo: "Rückgängig",
     nothing: "Das trifft auf keine Aufgabe zu.",

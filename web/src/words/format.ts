@@ -63,6 +63,12 @@ export function exactDuration(seconds: number): string {
 
 export const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 1000)} ms` : duration(seconds));
 
+/** A percentile of waiting or running time: "8 ms", "1.4 s", or a dash if there is none. */
+export function latency(seconds: number | undefined): string {
+  if (seconds === undefined) return "–";
+  return seconds >= 1 && seconds < 60 ? `${number(seconds)} ${timeUnits().s}` : took(seconds);
+}
+
 /** Rewrites the durations in one of the server's explanations ("for another 58m54s") in the page's form. */
 export const withDurations = (sentence: string) =>
   sentence.replace(

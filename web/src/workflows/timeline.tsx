@@ -4,9 +4,10 @@ import { serverAheadMs } from "../api/rest";
 import type { State } from "../api/types";
 import { Dialog } from "../frame/dialogs";
 import { now } from "../live/clock";
+import { Call } from "../parts/call";
 import { Mark } from "../parts/state";
 import { type Column, Table } from "../parts/table";
-import { Clock, Foreign, TaskLink } from "../parts/text";
+import { Clock, Foreign } from "../parts/text";
 import { PREVIEW } from "../views/task-columns";
 import { Bytes } from "../views/task-content";
 import { words } from "../words";
@@ -27,7 +28,7 @@ function Details({ step: { name, value, failed = [] }, onClose }: { step: SavedS
           {failed.slice(0, FAILED_SHOWN).map(({ id, reason }) => (
             <li>
               <Mark state="dead" />
-              {id && <TaskLink id={id} />}
+              {id && <Call taskId={id} />}
               <p>
                 <bdi>{reason}</bdi>
               </p>

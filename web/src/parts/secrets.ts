@@ -1,0 +1,18 @@
+// Masks the values of fields that are named like secrets, by the rule of common/base/text/call_text.cc.
+
+const PARTS =
+  /password|passwd|passphrase|secret|token|apikey|accesskey|privatekey|credential|authorization|cookie|cardnumber|creditcard|sessionid/;
+const WORDS = ["pwd", "pass", "auth", "pin", "otp", "cvv", "cvc", "ssn", "jwt", "dsn"];
+const MASK = "***";
+
+function isSecretName(name: string): boolean {
+  const words = name.split(/[^A-Za-z]|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase());
+  return PARTS.test(words.join("")) || words.some((word) => WORDS.includes(word));
+}
+
+/** A text stays as it is, and anything else becomes JSON. */
+export function maskedText(name: string, value: unknown): string {
+  if (isSecretName(name)) return MASK;
+  if (typeof value === "string") return value;
+  return JSON.stringify(value, (key, inner) => (isSecretName(key) ? MASK : inner));
+}
