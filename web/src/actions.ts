@@ -7,7 +7,7 @@ import {
   ACTIONS,
   type Action,
   type AgentOrder,
-  type DeadGroup,
+  type ErrorGroup,
   type Settings,
   type State,
   type Task,
@@ -198,7 +198,8 @@ export const actOnMatching = (action: Action, filter: Query) =>
     return { ...planFor(action, ids, Boolean(next) && words().acting.capped), skipped };
   });
 
-export const actOnGroup = (action: "redrive" | "discard", group: DeadGroup) =>
+/** The id of the group names the tasks that were shown, so the dry run can find fewer than that, but never others. */
+export const actOnGroup = (action: "redrive" | "discard", group: ErrorGroup) =>
   countAskAndDo(action, async () => {
     let count = 0;
     let overtaken = 0;
@@ -206,10 +207,14 @@ export const actOnGroup = (action: "redrive" | "discard", group: DeadGroup) =>
       count += part.matched;
       if (action === "redrive") overtaken += part.overtaken ?? 0;
     }
+    const { acting } = words();
+    const gone = group.count - count;
     return {
       count: count - overtaken,
-      skipped: overtaken ? words().acting.overtaken(overtaken) : "",
-      remark: words().acting.wholeGroup,
+      skipped: [overtaken > 0 && acting.overtaken(overtaken), gone > 0 && acting.noLongerDead(gone)]
+        .filter(Boolean)
+        .join(" "),
+      remark: acting.onlyShown,
       async carryOut(tally) {
         for await (const part of actOnDead(action, group, false)) tally.done += part.changed;
       },
@@ -251,11 +256,22 @@ function dropsKept(name: string, value: Settings[string], before: Settings): boo
 export const changeSettings = (queue: string, changes: Settings, before: Settings): Promise<boolean> =>
   perform(words().acting.working, async () => {
     const { settings } = words();
-    const drops = Object.entries(changes).some(([name, value]) => dropsKept(name, value, before));
-    if (drops && !(await ask({ title: settings.drop, text: settings.dropMeans, label: settings.save })))
+    const payloadBytes = Number(before.keepPayloadBytes ?? 0);
+    // Setting `keep` alone turns keepPayloadBytes off, which loses nothing only if all payloads are kept anyway.
+    const turnsOff = payloadBytes > 0 && "keep" in changes && !("keepPayloadBytes" in changes);
+    const keepsAll = (changes.keep ?? before.keep) === "all";
+    const dropsPayloads = !keepsAll && (turnsOff || Number(changes.keepPayloadBytes) < payloadBytes);
+    const warnings = [
+      Object.entries(changes).some(([name, value]) => dropsKept(name, value, before)) && settings.dropMeans,
+      dropsPayloads && turnsOff && settings.keepEndsPayloads,
+      dropsPayloads && settings.dropPayloads,
+    ].filter(Boolean);
+    const drops = warnings.length > 0;
+    if (drops && !(await ask({ title: settings.drop, text: warnings.join(" "), label: settings.save })))
       return undefined;
     await api.setSettings(queue, changes);
-    const back = Object.fromEntries(Object.keys(changes).map((name) => [name, String(before[name])]));
+    const touched = [...Object.keys(changes), ...(payloadBytes > 0 && "keep" in changes ? ["keepPayloadBytes"] : [])];
+    const back = Object.fromEntries(touched.map((name) => [name, String(before[name] ?? 0)]));
     return {
       text: settings.saved(queue, Object.keys(changes).length),
       tone: "good",

@@ -17,7 +17,9 @@ export function silence({ agent, state, claims, silentFor }: Worker): string | u
 
 export const isLive = ({ state }: Worker) => state !== "offline" && state !== "away" && state !== "draining";
 
-export const queuesOf = (worker: Worker) => [...new Set([...worker.queues, ...worker.tasks.map((task) => task.queue)])];
+export const queuesOf = (worker: Worker) => [
+  ...new Set([...worker.queues, ...[...worker.tasks, ...(worker.serves ?? [])].map(({ queue }) => queue)]),
+];
 
 /** Other workers than agents take any type, but no task with labels. */
 export const servesType = (worker: Worker, type: string) =>

@@ -8,7 +8,7 @@ import type {
   Audit,
   Caller,
   Center,
-  DeadGroup,
+  ErrorGroup,
   EventPage,
   Exchange,
   Explanation,
@@ -235,10 +235,10 @@ interface DeadOutcome {
 }
 
 /** Yields the counts of each request needed to process a group. */
-export async function* actOnDead(action: "redrive" | "discard", group: DeadGroup, dryRun: boolean) {
+export async function* actOnDead(action: "redrive" | "discard", { queue, group }: ErrorGroup, dryRun: boolean) {
   let cursor: string | undefined;
   do {
-    const body = { queue: group.queue, reasonLike: group.reason, dryRun, cursor };
+    const body = { queue, group, dryRun, cursor };
     const part = await post<DeadOutcome>(`/dead/${action}`, body);
     yield part;
     cursor = part.next;

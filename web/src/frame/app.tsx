@@ -59,7 +59,7 @@ function View({ view, item, query }: Route) {
     case "exchanges":
       return item ? <ExchangeView name={item} /> : <ExchangesView />;
     case "dead":
-      return <DeadView />;
+      return <DeadView queue={query.queue} type={query.type} />;
     case "workers":
       return <WorkersView state={query.state} cursor={query.cursor} />;
     case "events":

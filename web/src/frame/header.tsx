@@ -1,45 +1,17 @@
 // The page header: search, docs, language, theme, help and navigation.
 
-import { useLayoutEffect, useState } from "preact/hooks";
-import { isTaskId } from "../filter";
+import { useState } from "preact/hooks";
 import { mayOpen, maySome } from "../live/caller";
 import { center, isTuckedAway } from "../live/cluster";
 import { streaming } from "../live/stream";
 import { Mark } from "../parts/state";
-import { go, route, toTask, toTasks, toView } from "../route";
+import { route, toView } from "../route";
+import { SearchBox } from "../search/box";
 import { chosenLanguage, chosenTheme, LANGUAGES, language, theme } from "../settings";
 import { DICTIONARIES, words } from "../words";
 import { Help } from "./dialogs";
 import { shownFor, VIEWS } from "./keys";
 import { WhoIsIn } from "./log-in";
-
-function Search() {
-  const here = route.value;
-  const [text, setText] = useState("");
-  useLayoutEffect(() => setText(here.query.q ?? ""), [here]);
-
-  function submit(event: Event) {
-    event.preventDefault();
-    go(isTaskId(text.trim()) ? toTask(text.trim()) : toTasks(text));
-  }
-
-  return (
-    <search>
-      <form onSubmit={submit}>
-        <input
-          type="search"
-          aria-label={words().frame.search}
-          aria-keyshortcuts="/"
-          placeholder={`${words().frame.search}: queue:mail state:dead age>1h`}
-          spellcheck={false}
-          autocapitalize="off"
-          value={text}
-          onInput={(event) => setText(event.currentTarget.value)}
-        />
-      </form>
-    </search>
-  );
-}
 
 function Tools() {
   const { frame, help } = words();
@@ -118,7 +90,7 @@ export function Header() {
     <>
       <div class="top">
         <Brand />
-        {maySome("look") ? <Search /> : <span />}
+        {maySome("look") ? <SearchBox /> : <span />}
         <Tools />
       </div>
       <nav aria-label={frame.views}>

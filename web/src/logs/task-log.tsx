@@ -1,9 +1,10 @@
-// A task's log. It follows the end, and stands still once the reader scrolls up.
+// A task's log. It follows the end, and stands still once the reader scrolls up. Also the end of a log alone.
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { api } from "../api/rest";
 import type { LogPiece, Task } from "../api/types";
 import { now } from "../live/clock";
 import { usePoll } from "../live/poll";
+import { Placeholder } from "../parts/table";
 import { Section, Trouble } from "../parts/text";
 import { words } from "../words";
 import { size } from "../words/format";
@@ -12,6 +13,7 @@ import { LogReader } from "./reader";
 import { spansOf } from "./terminal";
 
 const END_PIXELS = 8;
+const END_LINES = 60;
 
 const Coloured = ({ written }: { written: string }) =>
   useMemo(
@@ -96,5 +98,36 @@ export function TaskLog({ task: { taskId, state, attempts } }: { task: Task }) {
       {data?.pieces[0] && <LogWindow taskId={taskId} latest={data} />}
       <Trouble error={error} />
     </Section>
+  );
+}
+
+async function readToEnd(taskId: string): Promise<LogPiece[]> {
+  const reader = new LogReader((cursor) => api.logs(taskId, cursor));
+  let log = await reader.read();
+  while (reader.more) log = await reader.read();
+  return log.pieces.filter(({ attempt }) => attempt === log.pieces.at(-1)?.attempt);
+}
+
+const scrollToEnd = (element: HTMLElement | null) => element?.scrollTo(0, element.scrollHeight);
+
+/** The last lines of the last attempt, which is where a traceback is. */
+export function LogEnd({ taskId, empty }: { taskId: string; empty: string }) {
+  const { data, error } = usePoll(() => readToEnd(taskId), { every: Infinity });
+  if (!data) return error ? <Trouble error={error} /> : <Placeholder />;
+  const last = data.at(-1);
+  if (!last) return <p class="muted">{empty}</p>;
+  const lines = data
+    .map(({ text = "" }) => text)
+    .join("")
+    .trimEnd()
+    .split("\n");
+  return (
+    <div class="log">
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls must be within reach of the keyboard */}
+      <pre ref={scrollToEnd} tabIndex={0}>
+        <Coloured written={lines.slice(-END_LINES).join("\n")} />
+        {!last.text && <Piece piece={last} />}
+      </pre>
+    </div>
   );
 }

@@ -50,7 +50,8 @@ export function ScheduleHint() {
   );
 }
 
-const FILTERS = `queue:mail  type:shell  state:ready,dead  running  failed
+const FILTERS = `customer=4711  order.customer=4711  city="New York"
+queue:mail  type:shell  state:ready,dead  running  failed
 worker:worker-1  priority:9  attempts>2
 name:"weekly report"  reason:timeout
 age>1h  age<5m  order:KEY  fair:KEY  parent:ID`;

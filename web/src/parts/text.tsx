@@ -46,12 +46,12 @@ export const ScheduleLink = ({ name }: { name: string }) => (
   </a>
 );
 
-export function Age({ since }: { since?: string }) {
+export function Age({ since, phrase = String }: { since?: string; phrase?: (age: string) => string }) {
   if (!since) return null;
   const exact = moment(since);
   return (
     <time dateTime={since} title={exact}>
-      {duration(secondsSince(since))}
+      {phrase(duration(secondsSince(since)))}
       <span class="spoken">, {exact}</span>
     </time>
   );

@@ -2,6 +2,7 @@
 
 import { signal } from "@preact/signals";
 import { notice } from "../actions";
+import { isLive } from "../agents/standing";
 import { api } from "../api/rest";
 import { may, maySome } from "../live/caller";
 import { center, useManagers, useWorkers } from "../live/cluster";
@@ -50,7 +51,11 @@ export function NewTaskView() {
         <h1>{views.new}</h1>
       </div>
       <div class="columns narrow-first">
-        <TaskForm workers={data?.next || error || !may("look") ? undefined : data?.workers} onMade={onMade} />
+        <TaskForm
+          hasAgent={Boolean(data?.workers.some((one) => one.agent && isLive(one)))}
+          workers={data?.next || error || !may("look") ? undefined : data?.workers}
+          onMade={onMade}
+        />
         <div class="stack">
           {may("look") && (
             <Picture

@@ -60,6 +60,7 @@ const GROUPS: Groups = [
       ["keepAge", "duration"],
       ["keepCount", "count"],
       ["keepBytes", "size", "unlimited"],
+      ["keepPayloadBytes", "size"],
       ["outputBytes", "size"],
       ["logBytes", "size"],
       ["discardDeadAfter", "duration", "unlimited"],
@@ -130,6 +131,7 @@ function asShown([name, kind, zero]: Setting, value: Settings[string]): Edit {
   if (kind === "rate") return { text: value === "0" ? "" : String(value) };
   const amount = Number(value);
   const units = unitsOf(kind).map(([, worth]) => worth);
+  if (name === "keepPayloadBytes" && amount === 0) return { text: "0", worth: 2 ** 10 };
   const limitsKept = name.startsWith("keep") || name === "discardDeadAfter";
   const worth = units.findLast((unit) => (amount > 0 || limitsKept) && amount % unit === 0) ?? units[0] ?? 1;
   return { text: zero && amount === 0 ? "" : String(amount / worth), worth };

@@ -5,6 +5,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { isLive } from "../agents/standing";
 import { api, Refusal } from "../api/rest";
 import { isAgent, type Worker } from "../api/types";
+import { keyOf, useTypes } from "../functions/figures";
 import { may, patternsOf } from "../live/caller";
 import { CurlLine } from "../parts/hints";
 import { jsonFault } from "../parts/json";
@@ -112,6 +113,46 @@ function TypeField({
   );
 }
 
+/** A choice of the functions that workers know. The types of agents are left to the presets, which know their payloads. */
+function FunctionField({ workers, onChoose }: { workers: Worker[]; onChoose: () => void }) {
+  const { form, functions } = words();
+  const ofAgents = workers.filter(isAgent).flatMap(({ types }) => types.map((type) => type.toUpperCase()));
+  const known = (useTypes().data?.types ?? [])
+    .filter(
+      ({ queue, type, workers }) => workers > 0 && may("produce", queue) && !ofAgents.includes(type.toUpperCase()),
+    )
+    .sort((a, b) => keyOf(a).localeCompare(keyOf(b)));
+  if (known.length === 0) return null;
+  const chosen = known.find(({ queue, type }) => queue === draft.value.queue && type === draft.value.taskType);
+
+  function choose(key: string) {
+    const { queue, type } = known.find((one) => keyOf(one) === key) ?? {};
+    touched = true;
+    onChoose();
+    draft.value = { queue, taskType: type, payload: "{}" };
+  }
+
+  return (
+    <label>
+      {functions.function}
+      <select value={chosen ? keyOf(chosen) : ""} onChange={(event) => choose(event.currentTarget.value)}>
+        <option value="" disabled>
+          {form.chooseFunction}
+        </option>
+        {[...Map.groupBy(known, ({ queue }) => queue)].map(([queue, types]) => (
+          <optgroup key={queue} label={queue}>
+            {types.map((one) => (
+              <option key={one.type} value={keyOf(one)}>
+                {one.type}
+              </option>
+            ))}
+          </optgroup>
+        ))}
+      </select>
+    </label>
+  );
+}
+
 function JsonCheck({ fault }: { fault: ReturnType<typeof jsonFault> }) {
   const { form } = words();
   const isJson = !draft.value.isText;
@@ -169,10 +210,12 @@ function useSending(onMade: (id: string) => void) {
 interface FormProps {
   /** Undefined unless all of them are known. */
   workers?: Worker[];
+  /** The presets are made for agents. */
+  hasAgent: boolean;
   onMade: (id: string) => void;
 }
 
-export function TaskForm({ workers, onMade }: FormProps) {
+export function TaskForm({ workers, hasAgent, onMade }: FormProps) {
   const { form, labels, acting } = words();
   const { submit, sending, refusal } = useSending(onMade);
   const [typing, setTyping] = useState(false);
@@ -198,13 +241,16 @@ export function TaskForm({ workers, onMade }: FormProps) {
 
   return (
     <form class="task-form" onSubmit={submit}>
-      <fieldset class="chips" aria-label={form.presets}>
-        {PRESETS.map(([name, preset]) => (
-          <button key={name} type="button" onClick={() => choose(preset)}>
-            {form.preset[name]}
-          </button>
-        ))}
-      </fieldset>
+      <FunctionField workers={workers ?? []} onChoose={() => setTyping(false)} />
+      {hasAgent && (
+        <fieldset class="chips" aria-label={form.presets}>
+          {PRESETS.map(([name, preset]) => (
+            <button key={name} type="button" onClick={() => choose(preset)}>
+              {form.preset[name]}
+            </button>
+          ))}
+        </fieldset>
+      )}
       <div class="fields">
         <Field name="taskName" />
         <Field name="queue" example={may("produce", "default") ? "default" : ownQueues} />

@@ -661,6 +661,7 @@ export const de: Words = {
     deadTasks: "Tote Aufgaben",
   },
   search: {
+    title: "Suche",
     searching: "Die Suche läuft …",
     stopped: "Angehalten.",
     pageFull: "Diese Seite ist voll.",
@@ -700,6 +701,7 @@ export const de: Words = {
     heldFor: (held, left) => `seit ${held}, Lease ${left}`,
     others: "Andere Worker",
     host: "Rechner",
+    more: (n) => `${number(n)} weitere`,
     anyType: "jede Funktion",
     queues: (names) => `Queues: ${names}`,
   },
@@ -834,7 +836,6 @@ export const de: Words = {
     working: "Wird ausgeführt …",
     back: "Zurück",
     yes: (label) => `Ja, ${label.toLowerCase()}`,
-    wholeGroup: "Das gilt auch für Aufgaben, die bis zur Bestätigung zu dieser Gruppe kommen.",
     onlyShown: "Aufgaben, die seit der Anzeige der Gruppe gestorben sind, bleiben unberührt.",
     noLongerDead: (n) => `${counted(n, "Aufgabe hat", "Aufgaben haben")} die Gruppe inzwischen verlassen.`,
     replayed: "Hat ein Abonnement das Ereignis einer solchen Aufgabe erneut abgespielt, verfälscht sie das Ergebnis.",

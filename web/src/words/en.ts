@@ -639,6 +639,7 @@ export const en = {
     deadTasks: "Dead tasks",
   },
   search: {
+    title: "Search",
     searching: "Searching…",
     stopped: "Stopped.",
     pageFull: "This page is full.",
@@ -677,6 +678,7 @@ export const en = {
     heldFor: (held: string, left: string) => `for ${held}, lease ${left}`,
     others: "Other workers",
     host: "Host",
+    more: (n: number) => `${number(n)} more`,
     anyType: "any function",
     queues: (names: string) => `Queues: ${names}`,
   },
@@ -810,7 +812,6 @@ export const en = {
     working: "Working…",
     back: "Go back",
     yes: (label: string) => `Yes, ${label.toLowerCase()}`,
-    wholeGroup: "Tasks that join this group before you confirm are included.",
     onlyShown: "Tasks that have died since the group was shown are left alone.",
     noLongerDead: (n: number) => `${counted(n, "task has", "tasks have")} left the group meanwhile.`,
     replayed: "If a subscription has replayed the event of such a task, running the task corrupts the replayed state.",

@@ -632,6 +632,7 @@ export const zh: Words = {
     deadTasks: "死信任务",
   },
   search: {
+    title: "搜索",
     searching: "正在搜索…",
     stopped: "已停止。",
     pageFull: "本页已满。",
@@ -668,6 +669,7 @@ export const zh: Words = {
     heldFor: (held, left) => `已持有 ${held}，租约剩余 ${left}`,
     others: "其他工作节点",
     host: "主机",
+    more: (n) => `另有 ${number(n)} 个`,
     anyType: "任意函数",
     queues: (names) => `队列：${names}`,
   },
@@ -801,7 +803,6 @@ export const zh: Words = {
     working: "正在执行…",
     back: "返回",
     yes: (label) => `确认${label}`,
-    wholeGroup: "确认前加入此分组的任务也包括在内。",
     onlyShown: "此分组显示之后才成为死信的任务不受影响。",
     noLongerDead: (n) => `${tasks(n)}已不在此分组中。`,
     replayed: "若订阅已重放某个任务的事件，再次运行该任务会使重放结果出错。",
