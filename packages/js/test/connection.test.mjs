@@ -54,6 +54,7 @@ async function appWith(t, count, answer, options) {
   for (let index = 0; index < count; index++) {
     const server = createHttpServer(async (request, response) => {
       if (request.url.endsWith("/dead/notices")) return response.end('{"notices":[]}');
+      if (request.url.endsWith("/workers/announce")) return response.writeHead(204).end();
       const value = await answer(await json(request).catch(() => {}), index);
       if (value) response.end(JSON.stringify(value));
     });

@@ -121,6 +121,7 @@ describe("a worker of a scripted manager", { concurrency: 4, timeout: 120_000 },
     const [asked, polls] = [[], []];
     const server = createServer(async (request, response) => {
       const body = await json(request);
+      if (request.url.endsWith("/workers/announce")) return response.writeHead(204).end();
       if (request.url.endsWith("/claims")) {
         polls.push(response);
         if (!body.wait) for (const poll of polls.splice(0)) poll.end('{"claims":[]}');
