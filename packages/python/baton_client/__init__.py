@@ -5,11 +5,12 @@ import sys
 from . import errors
 from .app import App
 from .endings import GiveUp, Postpone, Retry, Stopped, Suspended
-from .errors import (BatonError, CancelRequested, ChildFailed, ClaimLost, OutcomeUnknown, ResultExpired, StepFailed, TaskCancelled,
-                     TaskFailed, TimeoutError, WaitTimedOut)
+from .errors import (BatonError, CancelRequested, ChildFailed, ClaimLost, OutcomeUnknown, PartialSearch, ResultExpired, StepFailed,
+                     TaskCancelled, TaskFailed, TimeoutError, WaitTimedOut)
 from .recorder import Recorder
 from .sending.call import Call
 from .sending.run import Run, SendManyError
+from .sending.search import FoundTask, Search
 from .sending.task import Options, Task
 from .topic import Event, Topic
 from .webhooks import verify_webhook
@@ -19,10 +20,10 @@ from .workflows.step_run import Step
 from .workflows.workflow import Winner
 
 __version__ = "0.5.0"
-__all__ = ["App", "Arrival", "BatonError", "Call", "CancelRequested", "ChildFailed", "ClaimLost", "Event", "GiveUp", "Job", "Options",
-           "OutcomeUnknown", "Postpone", "Recorder", "ResultExpired", "Retry", "Run", "SendManyError", "Step", "StepFailed", "Stopped",
-           "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError", "Topic", "WaitTimedOut", "Winner", "current_job",
-           "verify_webhook"]
+__all__ = ["App", "Arrival", "BatonError", "Call", "CancelRequested", "ChildFailed", "ClaimLost", "Event", "FoundTask", "GiveUp", "Job",
+           "Options", "OutcomeUnknown", "PartialSearch", "Postpone", "Recorder", "ResultExpired", "Retry", "Run", "Search",
+           "SendManyError", "Step", "StepFailed", "Stopped", "Suspended", "Task", "TaskCancelled", "TaskFailed", "TimeoutError", "Topic",
+           "WaitTimedOut", "Winner", "current_job", "verify_webhook"]
 
 # Up to 0.4.0 these modules were in no folder. Imports and pickles from that time name them so.
 for _path in ("transport.cluster", "transport.connection", "transport.settings", "transport.waiting", "sending.backend", "sending.run",

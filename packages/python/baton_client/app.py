@@ -16,6 +16,7 @@ from .sending.backend import Backend
 from .sending.call import Call, R
 from .sending.run import Run
 from .sending.schedules import SCHEDULE_OPTIONS, define, sync
+from .sending.search import Search, conditions_of
 from .sending.sender import Sender
 from .sending.task import Options, P, Task, merge
 from .topic import Topic
@@ -23,7 +24,7 @@ from .tracing import Tracing
 from .transport.cluster import Cluster
 from .transport.settings import Settings
 from .transport.waiting import ASYNC, BLOCKING, block
-from .values import Duration, seconds, utf8
+from .values import Duration, Object, seconds, utf8
 from .values.typed import reader
 from .workflows.job import current_job
 
@@ -128,6 +129,27 @@ class App:
         """Returns the task that was sent with this key, for as long as the queue remembers the key."""
         found = block(self._sender.backend.find(BLOCKING, queue, key))
         return self.run(found, returns=returns) if found else None
+
+    def tasks(self, *, where: Mapping[str, object] | None = None, function: Task[..., R] | str | None = None, queue: str | None = None,
+              state: str | Sequence[str] | None = None, status: str | Sequence[str] | None = None, parent: Run[Any] | str | None = None,
+              newer_than: Duration | None = None, older_than: Duration | None = None, limit: int | None = None,
+              allow_partial: bool = False) -> Search[R]:
+        """Finds the tasks for which all filters hold, while you iterate over it. `where` has fields of the payload, or headers.
+
+        If some payloads are out of reach, the loop ends with PartialSearch, unless you pass `allow_partial`.
+        """
+        if isinstance(parent, Run) and parent.id is None:
+            raise invalid("parent needs an id, and a run that was sent with tx has no id until it is found by its key")
+        texts = {"type": function.name if isinstance(function, Task) else function, "queue": queue,
+                 "parent": parent.id if isinstance(parent, Run) else parent}
+        for name, words in ("state", state), ("status", status):
+            texts[name] = words if words is None or isinstance(words, str) else ",".join(words)
+        if "" in texts.values():
+            raise invalid("a filter of app.tasks() is empty, and would match every task: give it a value, or None")
+        ages = {name: seconds(age) for name, age in [("newerThan", newer_than), ("olderThan", older_than)] if age is not None}
+        filters: Object = {**texts, **ages, "where": conditions_of(where) if where else None}
+        read = function.parameters.read_result if isinstance(function, Task) else None
+        return Search(self._sender.backend, filters, limit, allow_partial, read)
 
     def sync_schedules(self, *, prune: bool = False) -> dict[str, str]:
         """Sets the app's schedules, and with `prune` removes its others. Returns created, changed, unchanged or removed for each name."""

@@ -95,6 +95,12 @@ class TimeoutError(BatonError, builtins.TimeoutError):
     retryable = True
 
 
+class PartialSearch(BatonError):
+    """A search has ended without reading all payloads, so tasks may be missing from what it has found."""
+    code = "partial_search"
+    retryable = True
+
+
 class Unreachable(BatonError):
     """No manager was reached, so nothing was stored. With the cause "wrong_address", trying again does not help."""
     code = "unavailable"

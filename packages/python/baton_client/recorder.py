@@ -165,6 +165,8 @@ class Recorder(StandIn):
         if ending.get("cancelled"):
             task.update(reason=ending.get("reason", ""), status="CANCELLED")
             return
+        task.pop("fingerprint", None)
+        task.update({"fingerprint": ending["fingerprint"]} if "fingerprint" in ending else {})
         task["failures"] += 1
         task["attempt"] += 1
         limit = min(filter(None, [task.get("maxAttempts"), task.get("maxTotalAttempts")]), default=DEFAULT_FAILURES_MAX)

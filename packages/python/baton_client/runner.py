@@ -17,6 +17,7 @@ from contextlib import closing, suppress
 from time import monotonic
 from typing import Any
 
+from . import __version__
 from .app import App
 from .endings import summary_of
 from .errors import from_problem, invalid
@@ -57,7 +58,8 @@ class Runner:
     def serve(self) -> None:
         """Returns when the supervisor hangs up."""
         handlers = {name: HandlerInfo(handler.queue, handler.is_async, handler.defaults) for name, handler in self._app.handlers.items()}
-        self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings, bool(self._app.last_failure_hooks)))
+        self._send(Ready(handlers, self._app.schedules, self._app.sender.backend.cluster.settings, bool(self._app.last_failure_hooks),
+                         f"baton-client {__version__} (Python {sys.version.split()[0]})"))
         with self._work.makefile("rb") as lines, closing(self._asyncio):
             messages = map(from_line, lines)
             if not isinstance(begin := next(messages, None), Begin):

@@ -186,6 +186,9 @@ class StandIn(Backend):
         tasks = self._index["requestId", queue, repr(key)]
         return next((task["taskId"] for task in tasks if not (self._rules and task.get("discarded"))), None)
 
+    async def list_tasks(self, waiter: Waiter, query: Object) -> Object:
+        raise invalid("app.tasks() needs a server, and app.testing() has none: look at the recorder's `sent`, or use dev_cluster()")
+
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:
         offset = 1 + sum(earlier.topic == topic for earlier in self.published)
         self.published.append(to_event(topic, dict(event, offset=offset)))

@@ -18,7 +18,7 @@ _TEXTS = {"queue": r"(?!\.\.?$)[\w.:/+-]{1,200}", "labels": r"[\w.:/+=-]{1,100}"
           **dict.fromkeys(["requestId", "orderKey", "latest", "fairKey"], ".{1,200}"), "taskType": ".{,200}", "taskName": ".{,200}"}
 _STATES = {"RUNNING": "claimed", "SUCCESS": "done", "FAILED": "dead", "CANCELLED": "cancelled"}
 _SHOWN = ("taskId status state queue taskType taskName orderKey fairKey parent failures reason result resultType replacedBy "
-          "progress signals logs").split()
+          "fingerprint progress signals logs").split()
 
 
 def _mistakes_in(task: Object) -> Iterator[str]:

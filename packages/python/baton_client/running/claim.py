@@ -73,6 +73,8 @@ class Operation(TypedDict, total=False):
     result: str
     resultType: str
     reason: str
+    fingerprint: str
+    stepFailure: str
     dead: bool
     delay: float | None
     started: bool

@@ -16,6 +16,7 @@ from ..endings import GiveUp, Retry, summary_of
 from ..errors import BatonError, ChildFailed, invalid
 from ..values import MIB, Object, encode
 from .claim import Claim, Operation
+from .fingerprints import with_fingerprint
 from .masking import masked
 
 ENQUEUED_HEADER = "baton-enqueued-at"  # The time that enqueue() of Django has returned. The cluster's own time differs from it.
@@ -41,13 +42,13 @@ def arguments_of(claim: Claim) -> Object:
     raise GiveUp("the payload is not a JSON object of arguments")
 
 
-def failure_of(error: BaseException, prefix: str) -> Operation:
+def failure_of(error: BaseException, prefix: str, module: str) -> Operation:
     if isinstance(error, (KeyboardInterrupt, CancelledError)):
         return {"op": "fail", "reason": "the handler was interrupted"}
     if isinstance(error, (GiveUp, ChildFailed)):  # Children stay failed until somebody redrives them.
-        return {"op": "fail", "reason": masked(prefix + str(error))[:4096], "dead": True}
-    cause = (error.__cause__ or error) if isinstance(error, Retry) else error
-    return {"op": "fail", "reason": masked(prefix + summary_of(cause))[:4096], "delay": error.delay if isinstance(error, Retry) else None}
+        return with_fingerprint({"op": "fail", "reason": masked(prefix + str(error))[:4096], "dead": True}, error, module)
+    cause, delay = (error.__cause__ or error, error.delay) if isinstance(error, Retry) else (error, None)
+    return with_fingerprint({"op": "fail", "reason": masked(prefix + summary_of(cause))[:4096], "delay": delay}, error, module)
 
 
 def is_last_failure(claim: Claim, ending: Operation, failures: int, expiries: int, max_attempts: int | None = None) -> bool:

@@ -177,6 +177,9 @@ class Backend:
         found = await self.cluster.request(waiter, "GET", "/tasks?" + urlencode({"queue": queue, "requestId": key}), deadline=deadline)
         return next((task["taskId"] for task in found["tasks"]), None)
 
+    async def list_tasks(self, waiter: Waiter, query: Object) -> Object:
+        return await self.request(waiter, "GET", f"/tasks?{urlencode(query, quote_via=quote)}")
+
     async def publish(self, waiter: Waiter, topic: str, event: Object) -> int:
         answer = await self.cluster.request(waiter, "POST", f"/topics/{quote(topic, safe='')}/events", event, repeatable=False)
         return int(answer["offset"])

@@ -150,7 +150,7 @@ class Cluster:
                 raise await self._explain(waiter, manager, OutcomeUnknown(f"no answer from {manager}: {error}{why}"), error) from None
             raise
         pool.put(connection)
-        if status == 204 and method == "DELETE":
+        if status == 204 and (method == "DELETE" or path == "/workers/announce"):
             return {}
         if status in (200, 204) and _RAW.match(path):
             return {"bytes": bytes(data)}

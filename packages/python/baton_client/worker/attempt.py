@@ -107,6 +107,8 @@ class Attempt:
         self.ending = ending = ending.copy()
         if ending["op"] != "fail" or ending.get("cancelled"):
             return
+        if self.claim.attempt_limit is None:  # Older managers refuse the field.
+            ending.pop("fingerprint", None)
         if self._failures + 1 >= self.defaults.get("maxAttempts", math.inf):
             ending["dead"], ending["delay"] = True, None
         elif ending.get("delay") is None and not ending.get("dead") and self.defaults.keys() >= {"backoffMin", "backoffMax"}:

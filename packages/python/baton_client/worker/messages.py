@@ -24,6 +24,7 @@ class Ready(NamedTuple):
     schedules: dict[str, Object]
     settings: Settings
     has_failure_hooks: bool
+    software: str = ""  # The versions of the package and of Python.
 
 
 class Begin(NamedTuple):
@@ -114,6 +115,6 @@ def from_line(line: bytes) -> Message:
         token, handler, claim, start_by, failure = fields
         return Assign(token, handler, Claim(*claim), start_by, failure and Failure(*failure))
     if isinstance(message, Ready):
-        handlers, schedules, settings, has_failure_hooks = fields
-        return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings), has_failure_hooks)
+        handlers, schedules, settings, *rest = fields
+        return Ready({name: HandlerInfo(*info) for name, info in handlers.items()}, schedules, Settings(*settings), *rest)
     return message

@@ -18,6 +18,7 @@ from ..sending.schedules import create_missing
 from ..transport.cluster import ANSWER_TIMEOUT, Cluster
 from ..values import Object, logger
 from . import EXIT_TIMEOUT, UNSTARTED
+from .announcer import Announcer, Offer
 from .attempt import CLAIM_LOST, NOTICE_TIMEOUT, Attempt, Log
 from .deaths import Deaths, wishes_of
 from .health import serve_health
@@ -66,6 +67,8 @@ class Supervisor:
         self._finished_at: deque[float] = deque(maxlen=flags.prefetch)
         self._interruptions: deque[tuple[str, int]] = deque(maxlen=CLAIMS_MAX)  # Those that were logged.
         self._deaths = Deaths(self._on_death, flags.lease)
+        self._offer = Offer({}, [])
+        self._announcer: Announcer | None = None
         self._serving = self._stopping = False
         self._drain_until = math.inf
 
@@ -88,7 +91,7 @@ class Supervisor:
         finally:
             for teller in [*self._waiting, *self._running.values()]:
                 self._log_instead(teller, "the worker has stopped before it could tell all of that to the application")
-            await self._pool.close()
+            await asyncio.gather(self._pool.close(), *([self._announcer.leave()] if self._announcer else []))
             if health:
                 health.close()
 
@@ -112,6 +115,8 @@ class Supervisor:
         cluster = Cluster(app.settings)
         wish = {"queues": queues, "worker": self._flags.name, "lease": self._flags.lease}
         self._session = Session(cluster, wish, self._free_slots, self._on_claim)
+        self._offer = Offer(app.handlers, queues)
+        self._announcer = Announcer(cluster, self._flags.name, app.software, self._concurrency, self._offer)
         self._serving = True
         logger.info("worker %r serves the queues %r at %s, with concurrency %d",
                     self._flags.name, queues, cluster.current, self._concurrency)
@@ -203,6 +208,7 @@ class Supervisor:
         attempt.grace, attempt.on_notice, attempt.has_failure_hooks = self._flags.grace, self._waiting.appendleft, self._has_failure_hooks
         if handler := choose_handler(attempt.claim, self._pool.shares):
             attempt.handler, attempt.is_async = handler, self._handlers[handler].is_async
+            self._offer.note(attempt.claim.queue, handler)
             if defaults := self._handlers[handler].defaults:
                 attempt.adopt(defaults)
                 if attempt.claim.expiries >= attempt.defaults.get("maxExpiries", math.inf):

@@ -226,6 +226,8 @@ class Driver:
 
     def _save_steps(self, is_next: Callable[[StepRun], bool] = bool) -> bool:
         ended = list(takewhile(is_next, self._ended))
+        if failed := next((run for run in ended if run.retried_failure), None):  # A save tells of one failure.
+            del ended[ended.index(failed) + 1:]
         del self._ended[:len(ended)]
         for run in ended:
             del self.runs[run.call.name]
@@ -234,7 +236,7 @@ class Driver:
                 self._flow.decide(Pause(_CUT_OFF))
         records = [record for run in ended for record in run.records(self._inbox.now())]
         if records and not self._context.lost:
-            self._save(records)
+            self._save(records, {"op": "checkpoint", "stepFailure": failed.retried_failure} if failed else None)
         for record in records:
             self._context.watch_step(record["name"], "saved")
             self._must_replay |= self._context.replays_each_step and record["is"] in OUTCOMES

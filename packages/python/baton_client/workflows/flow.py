@@ -69,7 +69,7 @@ def short_text(error: BaseException) -> str:
     return masked(summary_of(error))[:_TEXT_MAX]
 
 
-def describe(error: BaseException) -> Object:
+def describe(error: BaseException, fingerprint: str) -> Object:
     """Other texts than the message, the code and the server's cause are left out, since they may hold a request with its secrets."""
     fields = dict(vars(error), errno=error.errno) if isinstance(error, OSError) else vars(error)
     kept: Object = {name: value for name, value in fields.items()
@@ -78,7 +78,8 @@ def describe(error: BaseException) -> Object:
         kept["code"] = fields["code"][:_TEXT_MAX]
     if isinstance(error, BatonError) and isinstance(error.cause, str):
         kept["cause"] = error.cause[:_TEXT_MAX]
-    return {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "fields": kept}
+    described: Object = {"name": type(error).__name__, "message": str(error)[:_TEXT_MAX], "fields": kept}
+    return described | ({"fingerprint": fingerprint} if fingerprint else {})
 
 
 def current_branch() -> object:

@@ -368,7 +368,7 @@ class Execution(Context):
                 return {"op": "fail", "reason": text if isinstance(raised, Exception) else "", "cutOff": True, "frames": frames}
             if isinstance(raised, self.passed_on):
                 raise
-            ending = death or failure_of(error, self.flow.reason_prefix(error) if self.flow else "")
+            ending = death or failure_of(error, self.flow.reason_prefix(error) if self.flow else "", self.module)
             is_last = is_last_failure(self.claim, ending, self.failures, self.expiries, (handler.defaults or {}).get("maxAttempts"))
             was_lost = self.lost
             self.announce(ending)

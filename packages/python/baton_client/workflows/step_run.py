@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..endings import GiveUp, Postpone, Retry, Stopped, Suspended, decisive
+from ..running.fingerprints import fingerprint_of
 from ..sending.handler_sends import postpones_for_memory
 from ..transport.waiting import ASYNC
 from ..values import Object, wall_ms
@@ -54,6 +55,7 @@ class StepRun:
         self.is_started = self.has_timed_out = self.lacks_memory = False
         self.stopped = self.lost = False  # The interrupter sets them.
         self.ended_at = 0.0  # In monotonic seconds.
+        self.retried_failure = ""  # The reason of a failure that only the save can tell to the cluster's figures.
         self.children = 0  # How many it has spawned.
         self._flow, self._on_end = flow, on_end
         self._interrupter = Interrupter(self)
@@ -141,9 +143,13 @@ class StepRun:
             return
         cause = (error.__cause__ or error) if isinstance(error, Retry) else error
         if isinstance(error, GiveUp) or attempt >= (options["attempts"] or math.inf):
-            self._result = {"is": "failed", "error": short_text(cause), "raised": describe(cause)}
+            is_cut_off = self.has_timed_out or isinstance(error, Interrupted)
+            fingerprint = "" if is_cut_off else fingerprint_of(error, self._flow.context.module)
+            self._result = {"is": "failed", "error": short_text(cause), "raised": describe(cause, fingerprint)}
         else:
             self._result = {"is": "retry", "error": short_text(cause)}
+            if not (isinstance(error, Interrupted) and self._flow.context.claim.failures):  # The task's own timeout has been counted.
+                self.retried_failure = self._result["error"]
             if isinstance(error, Retry) and error.delay is not None:
                 self._delay = error.delay
             elif not isinstance(error, Interrupted):

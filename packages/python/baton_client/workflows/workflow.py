@@ -12,6 +12,7 @@ from ..endings import GiveUp, Suspended, decisive
 from ..errors import BatonError, CancelRequested, StepFailed, WaitTimedOut, invalid
 from ..running.claim import Operation
 from ..running.context import Context
+from ..running.fingerprints import fix_fingerprint, with_fingerprint
 from ..running.masking import masked
 from ..sending.call import Call, Parent
 from ..sending.handler_sends import handler_sends
@@ -271,7 +272,8 @@ class Workflow(Flow):
             reason += (f". A redrive does not repeat it, because {', '.join(map(repr, later[fatal[-1]]))} began after that failure. "
                        "To repeat it anyway, use `baton dead redrive --force`")
         await self._store.save(waiter, [{"name": name, "is": "fatal", "redrives": redrives, "later": later[name]} for name in later])
-        self.death = {"op": "fail", "reason": masked(reason)[:4096], "dead": True}
+        self.death = with_fingerprint({"op": "fail", "reason": masked(reason)[:4096], "dead": True}, self._raised[fatal[-1]],
+                                      self.context.module)
 
     def _warn_of_skipped_calls(self) -> None:
         """A timer, the clock or a query can make a replay take another branch. So can new code or a redrive, which is no mistake."""
@@ -314,6 +316,7 @@ def _failure_of(name: str, entry: Entry) -> BatonError:
     error = StepFailed(f"the step {name!r} has failed in attempt {entry.failures}: {raised['name']}: {raised['message']}", step=name,
                        attempts=entry.failures, error_name=raised["name"], fields=raised["fields"])
     error.message, error.code = raised["message"], raised["fields"].get("code", error.code)
+    fix_fingerprint(error, raised.get("fingerprint", ""))
     return error
 
 

@@ -5,6 +5,7 @@ from contextlib import suppress
 from typing import Any
 
 from ...endings import GiveUp, Postpone, Retry
+from ...running.fingerprints import fingerprint_of, fix_fingerprint
 from ...values import Object
 from ..flow import describe, short_text
 from .steps import Steps
@@ -13,8 +14,8 @@ from .steps import Steps
 class StepErrors:
     """Threads must take turns at using this class."""
 
-    def __init__(self, steps: Steps) -> None:
-        self._steps = steps
+    def __init__(self, steps: Steps, module: str) -> None:
+        self._steps, self._module = steps, module
         self._raised: dict[str, Exception] = {}
         self._new: list[str] = []  # The steps that have failed in this attempt.
         self._gathers: set[str] = set()
@@ -25,7 +26,8 @@ class StepErrors:
         self._raised[step["name"]] = error
         self._new.append(step["name"])
         classes = [f"{kind.__module__}:{kind.__qualname__}" for kind in type(error).__mro__ if kind not in Exception.__mro__]
-        self._recent.append(dict(step, error=short_text(error), raised=dict(describe(error), classes=classes)))
+        raised = describe(error, fingerprint_of(error, self._module))
+        self._recent.append(dict(step, error=short_text(error), raised=dict(raised, classes=classes)))
 
     def untold(self, failure: BaseException | None) -> list[tuple[str, Exception]]:
         """Returns the errors of this attempt that the handler's failure does not tell of."""
@@ -97,4 +99,5 @@ def _rebuild(saved: Object) -> Exception:
     for name, value in dict(saved["fields"], args=[saved["message"]]).items():
         with suppress(AttributeError):
             setattr(error, name, value)
+    fix_fingerprint(error, saved.get("fingerprint", ""))
     return error

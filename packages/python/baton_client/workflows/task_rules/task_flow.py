@@ -36,7 +36,7 @@ class TaskFlow(Flow):
     def __init__(self, context: Context) -> None:
         super().__init__(context)
         self._steps, self._signals = Steps(context.claim, self.uses), context.claim.signals
-        self._errors = StepErrors(self._steps)
+        self._errors = StepErrors(self._steps, context.module)
         self._turns = defaultdict[asyncio.AbstractEventLoop, Turns](Turns)
         self._running: dict[str, str] = {}  # The suffix of each step that runs or waits for its turn.
         self._resuming = False
