@@ -11,6 +11,7 @@ import { type Broker, RestBroker } from "./sending/broker.js";
 import { byKey } from "./sending/by-key.js";
 import { Run, runInOutbox, SendManyError } from "./sending/run.js";
 import { type ScheduleChange, Schedules } from "./sending/schedules.js";
+import { Search, type SearchOptions } from "./sending/search.js";
 import {
   type Call,
   encode,
@@ -106,6 +107,14 @@ export class App {
   async find<Result = unknown>(queue: string, key: string): Promise<Run<Result> | null> {
     const id = await this.#broker.find(queue, key);
     return id === undefined ? null : this.run(id);
+  }
+
+  /**
+   * Finds the tasks for which all filters hold, while you iterate over it with `for await`.
+   * If some payloads are out of reach, the loop ends with PartialSearch, unless you pass `allowPartial`.
+   */
+  tasks<Result = unknown>(options: SearchOptions<Result> = {}): Search<Result> {
+    return new Search(this.#broker, options);
   }
 
   /** Sets the app's schedules, and with `prune` removes its others. Returns what became of each, by its name. */

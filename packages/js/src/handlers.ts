@@ -5,6 +5,7 @@ import { Definitions } from "./definitions.js";
 import { Job } from "./job.js";
 import { Attempt, type Runner } from "./running/attempt.js";
 import { endingOfError, endingOfResult, endingOfUnknown } from "./running/endings.js";
+import { cutFingerprint } from "./running/fingerprints.js";
 import { Hooks } from "./running/hooks.js";
 import { ERROR_LENGTH_MAX, type Log } from "./running/log.js";
 import { isPublic } from "./running/stacks.js";
@@ -51,6 +52,7 @@ export class Handlers implements Runner {
   readonly log: Log;
   readonly queues = new Set<string>();
   readonly workers = new Set<object>();
+  readonly offerListeners = new Set<() => void>();
   readonly #tasks = new Map<string, Served | undefined>();
   readonly #subscribers = new Map<string, Served>();
   readonly #client: AppAccess;
@@ -78,6 +80,11 @@ export class Handlers implements Runner {
     const late = this.workers.size > 0 && !this.queues.has(queue);
     if (late) this.log.warn(`the running worker does not serve queue ${queue}: define its tasks before app.work()`);
     this.queues.add(queue);
+    for (const listener of this.offerListeners) listener();
+  }
+
+  queueOf(name: string): string | undefined {
+    return this.#tasks.get(name)?.queue;
   }
 
   serves(name: string): boolean {
@@ -165,6 +172,8 @@ export class Handlers implements Runner {
     const isOpen = attempt.logError(`${describe(attempt.claim)} failed${when}`, error, ending.reason);
     ending.reason = this.log.mask((!isOpen && ending.withheld) || ending.reason).slice(0, ERROR_LENGTH_MAX);
     delete ending.withheld;
+    // Older managers refuse the field.
+    ending.fingerprint &&= attempt.claim.attemptLimit === undefined ? undefined : cutFingerprint(this.log.mask(ending.fingerprint));
     attempt.host.decide?.(attempt, ending);
     if (this.lastFailureHooks.all.length === 0 || !(ending.dead || (await this.#isLast(attempt)))) return;
     const isHeld = ending.cutOff && (await this.#client.queueSettings(attempt.claim.queue))?.onUncertain === "hold";

@@ -9,6 +9,7 @@ export type { MessageOptions } from "./sending/by-key.js";
 export type { Followed } from "./sending/follow.js";
 export { type FollowOptions, Run, SendManyError, type WaitOptions } from "./sending/run.js";
 export type { ScheduleChange } from "./sending/schedules.js";
+export type { FoundTask, Search, SearchOptions } from "./sending/search.js";
 export type { Call, Outgoing, ScheduleOptions, Schema, SendOptions, Task, TaskOptions, Transaction } from "./sending/task.js";
 export type { ReadOptions, Topic } from "./topic.js";
 export {
@@ -20,6 +21,7 @@ export {
   type Duration,
   GiveUp,
   OutcomeUnknown,
+  PartialSearch,
   Postpone,
   ResultExpired,
   Retry,

@@ -9,7 +9,7 @@ const require = createRequire(import.meta.url);
 const manifest = require("baton-client/package.json");
 const ERRORS = "BatonError ChildFailed ClaimLost OutcomeUnknown ResultExpired SendManyError TaskCancelled TaskFailed TimeoutError";
 const EXPORTS = {
-  ".": `App Run currentJob verifyWebhook GiveUp Postpone Retry Suspended StepFailed WaitTimedOut CancelRequested ${ERRORS}`,
+  ".": `App Run currentJob verifyWebhook GiveUp Postpone Retry Suspended StepFailed WaitTimedOut CancelRequested PartialSearch ${ERRORS}`,
   "./testing": "devCluster",
 };
 

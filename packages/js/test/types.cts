@@ -86,6 +86,8 @@ welcome.signal("7", "go") satisfies Promise<boolean>;
 app.run("1").state<{ stage: string }>() satisfies Promise<{ stage: string } | null>;
 ({ start: { user: 7 } }) satisfies baton.MessageOptions<{ user: number }>;
 
+app.tasks({ function: welcome, where: { user: 7n }, status: ["FAILED"] }) satisfies AsyncIterable<{ run: Run<string> }>;
+
 // @ts-expect-error: the input of a start has the wrong type.
 welcome.message("7", "note", 1, { start: { user: "7" } });
 // @ts-expect-error: only a definition has a schedule.
@@ -118,4 +120,5 @@ export type Running = [baton.Handler<object, unknown>, baton.Hook<Job, unknown>,
 export type Topics = [baton.Topic, baton.TopicEvent, baton.PublishOptions, baton.ReadOptions];
 export type Others = [baton.ScheduleOptions, baton.ScheduleChange, baton.WebhookHeaders, baton.Testing, DevCluster];
 export type Application = [baton.Logger, baton.Json<Date>];
+export type Searches = [baton.Search, baton.SearchOptions, baton.FoundTask];
 export type Workflows = [baton.Step, baton.StepOptions, baton.WaitAnyOptions, baton.Arrival, baton.Winner<{ a: 1 }>];

@@ -34,7 +34,11 @@ export interface Runner {
   readonly workers: Set<object>;
   readonly log: Log;
   readonly workerHooks: WorkerHooks;
+  /** They are called when a handler is added. */
+  readonly offerListeners: Set<() => void>;
   serves(name: string): boolean;
+  /** The queue in the definition of a task that it serves. */
+  queueOf(name: string): string | undefined;
   /** The types of the tasks that it runs, and the queues of its subscribers, whose tasks can have any type. */
   offer(): { types: string[]; subscribed: string[] };
   /** Never throws. */

@@ -5,6 +5,7 @@ import type { Warn } from "../values/json.js";
 import { type Ending, hasSteps } from "../values/records.js";
 import { isError, secondsLeft, toStoredJson } from "../values/values.js";
 import type { Attempt } from "./attempt.js";
+import { fingerprintOf } from "./fingerprints.js";
 import { isPublic, labelOf, stacksOf } from "./stacks.js";
 
 const DAY = 86400;
@@ -47,7 +48,7 @@ export function endingOfError(
   const summary = isError(error) ? String(error) : stacksOf(thrown);
   const reason = prefixOf(error) + ((dead && error.message) || summary);
   const withheld = isPublic(error) ? undefined : `${prefixOf(error)}${labelOf(error)} (the message is in the application's log)`;
-  return { op: "fail", reason, withheld, delay, dead };
+  return { op: "fail", reason, withheld, delay, dead, fingerprint: fingerprintOf(error) };
 }
 
 /** During a deployment, a newer worker may soon know the type. */

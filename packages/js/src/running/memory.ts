@@ -339,10 +339,12 @@ export class MemoryBroker implements Broker, Testing {
     if (!checkpoint && news === undefined) info.waitsFor = { delay };
   }
 
-  #fail(entry: Entry, { reason, delay, dead, cancelled }: Extract<Ending, { op: "fail" }>): void {
+  #fail(entry: Entry, { reason, fingerprint, delay, dead, cancelled }: Extract<Ending, { op: "fail" }>): void {
     const { info, call } = entry;
     const { attempts, backoffMin, backoffMax } = retriesOf(entry);
     info.reason = reason;
+    if (fingerprint) info.fingerprint = fingerprint;
+    else delete info.fingerprint;
     if (cancelled) {
       finish(entry, "CANCELLED");
       return;

@@ -20,12 +20,21 @@ export function labelOf(thrown: unknown): string {
 }
 
 /** A stack begins with a message, whose lines may look like frames. If that message differs from the error's, no line is trusted. */
-export function framesOf(thrown: unknown): string {
+export function frameLines(thrown: unknown): string[] {
   const { stack, message = "" } = Object(thrown);
   const isInMessage = (line: string) => String(message).includes(line);
   const isKnown = typeof stack === "string" && isInMessage(/^.*?: (.*)/.exec(stack)?.[1] ?? "");
   const frames = (isKnown && stack.match(FRAME)?.slice(-FRAMES_MAX)) || [];
-  return [isPublic(thrown) ? String(thrown) : labelOf(thrown), ...frames.filter((frame) => !isInMessage(frame))].join("\n");
+  return frames.filter((frame) => !isInMessage(frame));
+}
+
+export const framesOf = (thrown: unknown) => [isPublic(thrown) ? String(thrown) : labelOf(thrown), ...frameLines(thrown)].join("\n");
+
+/** A class that sets no `name` has that of a base class. One that sets it keeps it even if a minifier renames the class. */
+export function classNameOf(error: unknown): string {
+  const { name = "Error", constructor: kind } = Object(error);
+  for (let base = kind; base?.name; base = Object.getPrototypeOf(base)) if (base.name === name) return kind.name;
+  return String(name);
 }
 
 /** Leaves out an error's other fields, since those of an HTTP client hold the request with its secrets. */

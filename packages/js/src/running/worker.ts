@@ -18,6 +18,7 @@ import { newGate, tryStart } from "./keeper/gate.js";
 import { type FromKeeper, type KeeperData, keyOf, type ToKeeper, type Trust } from "./keeper/messages.js";
 import { keeperSource } from "./keeper-source.js";
 import { Notices } from "./notices.js";
+import { Offer } from "./offer.js";
 import { stopAtSignals } from "./signals.js";
 
 const INTERRUPTIONS_MAX = 1000;
@@ -68,6 +69,7 @@ export class Worker {
   /** The interruptions that were logged lately. Each later claim of a task counts them again. */
   readonly #interruptions = new Set<string>();
   readonly #notices = new Notices();
+  readonly #offer: Offer;
   #nextNumber = 0n;
   #unstarted = 0;
   #stopping = false;
@@ -94,7 +96,10 @@ export class Worker {
     const claimant = { queues, worker: this.name, lease };
     if (!options.queues) handlers.workers.add(this);
     if (handlers.log.taskLogs) copyConsoleToLogs();
-    this.done = this.#work({ port, gate: this.#gate, settings, concurrency, claimant, grace, health, authorities }, schedules);
+    this.#offer = new Offer(queues, handlers);
+    handlers.offerListeners.add(this.#tellOffer);
+    const serves = this.#offer.served();
+    this.done = this.#work({ port, gate: this.#gate, settings, concurrency, claimant, serves, grace, health, authorities }, schedules);
   }
 
   /** Takes nothing new, lets the handlers finish for the time of `drain`, and gives the remaining tasks back. */
@@ -130,6 +135,7 @@ export class Worker {
     } finally {
       endListening?.();
       this.#handlers.workers.delete(this);
+      this.#handlers.offerListeners.delete(this.#tellOffer);
       this.#port.close();
       cluster.close();
     }
@@ -164,6 +170,7 @@ export class Worker {
         const [key, attempt] = [keyOf(claim), new Attempt(claim, this.#host, this.#handlers.log)];
         this.#attempts.set(key, attempt);
         this.#unstarted++;
+        if (this.#offer.note(claim)) this.#tellOffer();
         // In a callback of its own, a quick handler reports its ending before the next one can block the event loop.
         this.#scope.runInAsyncScope(() => setImmediate(() => this.#run(key, attempt)));
       }
@@ -217,6 +224,8 @@ export class Worker {
     this.#tell({ kind: "end", key, ending, more: this.#unstarted > 0 });
     if (skipped || attempt.settled) this.#attempts.delete(key);
   }
+
+  readonly #tellOffer = (): void => this.#tell({ kind: "serves", serves: this.#offer.served() });
 
   #tell(message: ToKeeper): void {
     this.#port.postMessage(message);

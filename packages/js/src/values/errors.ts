@@ -45,7 +45,7 @@ export class ChildFailed extends BatonError {
 }
 
 /** What is saved of the error of a step. `fields` has its numbers and booleans, and the texts `code`, `causeCode` and `delay`. */
-export type Raised = { name: string; message: string; fields: Record<string, unknown> };
+export type Raised = { name: string; message: string; fields: Record<string, unknown>; fingerprint?: string | undefined };
 
 /** A step of an `app.workflow` has failed for good. It never has the original error as its cause, since a replay would not have that. */
 export class StepFailed extends Error {
@@ -118,6 +118,15 @@ export class TimeoutError extends BatonError {
   }
 }
 
+/** A search has ended without reading all payloads, so tasks may be missing from what it has found. */
+export class PartialSearch extends BatonError {
+  override name = "PartialSearch";
+  constructor() {
+    const advice = "search again later, or pass allowPartial: true";
+    super("partial_search", `tasks may be missing, because a manager that has payloads cannot be reached: ${advice}`, true);
+  }
+}
+
 /** Fails this attempt. The next one starts after `delay` instead of the task's backoff. */
 export class Retry extends Error {
   override name = "Retry";
@@ -154,6 +163,6 @@ export class Suspended extends Error {
 }
 
 shareClasses({ BatonError, TaskFailed, ChildFailed, TaskCancelled, ResultExpired, OutcomeUnknown, ClaimLost, TimeoutError });
-shareClasses({ Retry, Postpone, GiveUp, Suspended, StepFailed, WaitTimedOut, CancelRequested });
+shareClasses({ Retry, Postpone, GiveUp, Suspended, StepFailed, WaitTimedOut, CancelRequested, PartialSearch });
 
 export const invalid = (message: string) => new BatonError("invalid_argument", message);

@@ -115,6 +115,8 @@ export type Save = {
   received?: number[];
   forgetSignals?: string[];
   cancelChildren?: boolean;
+  /** An attempt of a step has failed for this reason, and is retried. */
+  stepFailure?: string;
 };
 /**
  * With `news`, the task is suspended until it has more news than that, the delay is over, or the children have ended.
@@ -125,7 +127,16 @@ export type Wait = { delay?: number; signal?: string; children?: boolean; news?:
 export type Ending =
   | { op: "complete"; result?: string; resultType?: string; news?: number }
   // `withheld` stands in for a reason that must not be stored. The report of the failure removes it.
-  | { op: "fail"; reason: string; withheld?: string; delay?: number; dead?: boolean; cutOff?: boolean; cancelled?: boolean }
+  | {
+      op: "fail";
+      reason: string;
+      withheld?: string;
+      fingerprint?: string;
+      delay?: number;
+      dead?: boolean;
+      cutOff?: boolean;
+      cancelled?: boolean;
+    }
   // `memoryFull` is only for the keeper, which removes it. `pausesTest` is only for `app.testing()`, which leaves the delay to its next drain.
   | ({ op: "release"; started?: boolean; cutOff?: boolean; memoryFull?: boolean; pausesTest?: boolean } & Wait & Partial<Save>);
 

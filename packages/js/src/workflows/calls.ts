@@ -3,6 +3,7 @@
 // The handler runs in turns. A turn begins with one delivery, and lasts until the handler is quiet. Nothing is decided during a turn,
 // so what the handler does depends only on the saved order, and is the same in every replay.
 import type { AsyncResource } from "node:async_hooks";
+import { withFingerprint } from "../running/fingerprints.js";
 import type { Call } from "../sending/task.js";
 import { CancelRequested, ChildFailed, GiveUp, type Raised, StepFailed, WaitTimedOut } from "../values/errors.js";
 import { Heap } from "../values/heap.js";
@@ -254,7 +255,7 @@ function foreignRace({ subjects: [first] }: { subjects: Called[] }): GiveUp {
 
 function errorOf({ name, kind }: Called, { outcome, failures, gather }: Entry): Error {
   if (outcome?.is === "cancelled") return new CancelRequested(name);
-  if (kind === "step") return new StepFailed(name, failures + 1, outcome?.raised as Raised);
+  if (kind === "step") return withFingerprint(new StepFailed(name, failures + 1, outcome?.raised as Raised), outcome?.raised?.fingerprint);
   return gather ? new ChildFailed(name, structuredClone(gather.failed ?? []), [...gather.value]) : new WaitTimedOut(name);
 }
 

@@ -2,6 +2,7 @@
 
 import type { Attempt } from "../running/attempt.js";
 import { endingOfError } from "../running/endings.js";
+import { fingerprintOf } from "../running/fingerprints.js";
 import { ChildFailed, StepFailed } from "../values/errors.js";
 import type { JournalRecord } from "../values/journal.js";
 import type { Ending, WorkflowView } from "../values/records.js";
@@ -48,5 +49,6 @@ export function endingOfDeath(attempt: Attempt, thrown: unknown, failure: Error,
   const isStep = failure instanceof StepFailed;
   const prefix = failure instanceof ChildFailed ? "" : `step '${name}': `;
   const what = !isStep || failure.errorName === "GiveUp" ? failure.message : `${failure.errorName}: ${failure.message}`;
-  return { op: "fail", dead: true, reason: prefix + what + rest(wrapper), withheld: prefix + (isStep ? saved : what) + rest(withheld) };
+  const reasons = { reason: prefix + what + rest(wrapper), withheld: prefix + (isStep ? saved : what) + rest(withheld) };
+  return { op: "fail", dead: true, ...reasons, fingerprint: fingerprintOf(failure) };
 }

@@ -208,7 +208,7 @@ export class Engine implements Situation {
     return [...this.state.take(), ...records].map((record) => ({ ...record, at: Date.now() }));
   }
 
-  async #save(given: JournalRecord[], effects: Pick<Save, "received" | "cancelChildren"> = {}): Promise<void> {
+  async #save(given: JournalRecord[], effects: Pick<Save, "received" | "cancelChildren" | "stepFailure"> = {}): Promise<void> {
     const records = this.#stamped(given);
     if (records.length === 0) return;
     const counts = (record: JournalRecord) =>
@@ -235,14 +235,19 @@ export class Engine implements Situation {
   }
 
   async #endSteps(count: number): Promise<void> {
-    const ended = this.runs.ended.splice(0, count);
+    const upToFailure = this.runs.ended.findIndex(({ stepFailure }) => stepFailure) + 1; // A save tells of one failure.
+    const ended = this.runs.ended.splice(0, Math.min(count, upToFailure || count));
+    const effects = { stepFailure: ended.at(-1)?.stepFailure };
     const records = ended.map(({ record }) => record);
     for (const { verdict } of ended) this.#verdict = verdict ?? this.#verdict;
     try {
-      await this.#save(records);
+      await this.#save(records, effects);
     } catch (error) {
       if (error instanceof GiveUp)
-        await this.#save(records.map((record) => (record.is === "done" ? uncounted(record.name, error) : record)));
+        await this.#save(
+          records.map((record) => (record.is === "done" ? uncounted(record.name, error) : record)),
+          effects,
+        );
       throw error;
     }
     for (const { is, name } of records) if (is === "done") this.#attempt.sends.forget(name as string);

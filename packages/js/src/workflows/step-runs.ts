@@ -1,7 +1,8 @@
 // Runs the functions of a workflow's steps, enforces their timeouts, and turns what they return or throw into records.
 import type { Attempt } from "../running/attempt.js";
 import { decisive, endingOfError } from "../running/endings.js";
-import { labelOf } from "../running/stacks.js";
+import { withFingerprint } from "../running/fingerprints.js";
+import { classNameOf, labelOf } from "../running/stacks.js";
 import { GiveUp, type Raised, TimeoutError } from "../values/errors.js";
 import type { JournalRecord } from "../values/journal.js";
 import { describe, type Ending } from "../values/records.js";
@@ -14,8 +15,11 @@ import { encodeResult, raisedOf, TEXT_MAX } from "./rules.js";
 const DEFAULT_GRACE = 5;
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-/** An attempt of a step that has ended and is not saved yet. With `verdict`, the task's attempt cannot go on. */
-export type Ended = { record: JournalRecord; clock: number; verdict?: { error: unknown } | { ending: Ending } };
+/**
+ * An attempt of a step that has ended and is not saved yet. With `verdict`, the task's attempt cannot go on.
+ * `stepFailure` is the reason of a failure that only the save can tell to the cluster's figures.
+ */
+export type Ended = { record: JournalRecord; clock: number; stepFailure?: string; verdict?: { error: unknown } | { ending: Ending } };
 type Running = { abort: AbortController; isOverdue?: boolean };
 
 class Interrupted extends Error {
@@ -97,8 +101,10 @@ export class StepRuns {
 
   /** An earlier claim has begun this attempt, and has not saved its end. */
   interrupted(call: StepCall, attempt: number): void {
-    const error = new Interrupted("its worker has crashed, was stopped, or has lost the task");
-    this.ended.push({ ...this.#failure({ ...call, backoffMin: 0 }, attempt, error), clock: this.#inbox.clock });
+    const error = withFingerprint(new Interrupted("its worker has crashed, was stopped, or has lost the task"), undefined);
+    const { record, stepFailure } = this.#failure({ ...call, backoffMin: 0 }, attempt, error);
+    const isCounted = this.#attempt.claim.failures > 0; // The task's own timeout has ended the attempt.
+    this.ended.push({ record, stepFailure: isCounted ? undefined : stepFailure, clock: this.#inbox.clock });
   }
 
   #success(name: string, value: unknown): Omit<Ended, "clock"> {
@@ -117,8 +123,10 @@ export class StepRuns {
     const text = `the step '${name}' of ${describe(this.#attempt.claim)} failed in attempt ${attempt} of ${attempts}`;
     const isOpen = this.#attempt.logError(text, thrown, ending.reason);
     const error = this.#attempt.logging.mask((!isOpen && ending.withheld) || ending.reason).slice(0, TEXT_MAX);
-    if (ending.dead || attempt >= attempts) return { record: { name, is: "failed", error, raised } };
-    return { record: { name, is: "retry", error, ...pause(ending.delay ?? Math.min(backoffMin * 2 ** (attempt - 1), backoffMax)) } };
+    if (ending.dead || attempt >= attempts)
+      return { record: { name, is: "failed", error, raised: { ...raised, fingerprint: ending.fingerprint } } };
+    const delay = ending.delay ?? Math.min(backoffMin * 2 ** (attempt - 1), backoffMax);
+    return { record: { name, is: "retry", error, ...pause(delay) }, stepFailure: error };
   }
 
   /** An error means for a step what it would mean for a task. */
@@ -145,10 +153,3 @@ export const timeAfter = (clock: number, seconds: number) => ({
   due: Math.ceil(clock + 1000 * seconds),
   until: Date.now() + Math.round(1000 * seconds),
 });
-
-/** A class that sets no `name` has that of a base class. One that sets it keeps it even if a minifier renames the class. */
-function classNameOf(error: unknown): string {
-  const { name = "Error", constructor: kind } = Object(error);
-  for (let base = kind; base?.name; base = Object.getPrototypeOf(base)) if (base.name === name) return kind.name;
-  return String(name);
-}

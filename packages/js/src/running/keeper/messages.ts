@@ -8,6 +8,8 @@ import type { Gate } from "./gate.js";
 /** The fields that all of a worker's requests for tasks share. */
 export type Claimant = { queues: readonly string[]; worker: string; lease?: number };
 
+export type ServedQueue = { queue: string; types: string[]; anyType: boolean };
+
 /** What the keeper gets at its start. */
 export interface KeeperData {
   port: MessagePort;
@@ -15,6 +17,7 @@ export interface KeeperData {
   settings: Settings;
   concurrency: number;
   claimant: Claimant;
+  serves: ServedQueue[];
   grace: number;
   health: { host: string | undefined; port: number } | undefined;
   /** The certificate authorities that the application's thread trusts. */
@@ -34,6 +37,7 @@ export type ToKeeper =
   | { kind: "reported"; key: string }
   /** `more` says that further handlers are about to start, whose endings could share a request with this one. */
   | { kind: "end"; key: string; ending: Ending; more: boolean }
+  | { kind: "serves"; serves: ServedQueue[] }
   | { kind: "stop"; drain: number };
 
 export type FromKeeper =

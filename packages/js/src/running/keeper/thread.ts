@@ -11,6 +11,7 @@ import { ANSWER_TIMEOUT, Cluster, type Manager } from "../../transport/cluster.j
 import { errorOf, type Problem } from "../../values/problems.js";
 import { type Claim, describe, type Ending } from "../../values/records.js";
 import { now } from "../../values/values.js";
+import { Announcer } from "./announcer.js";
 import { nextToStart, skipTo } from "./gate.js";
 import { type FromKeeper, type KeeperData, keyOf, type ToKeeper, type Trust } from "./messages.js";
 import { type Operation, Outbox } from "./outbox.js";
@@ -58,6 +59,7 @@ type Answered = { results?: { error?: Problem; news?: number }[]; claims?: Claim
 class Keeper {
   readonly #data: KeeperData;
   readonly #cluster: Cluster;
+  readonly #announcer: Announcer;
   /** The claims to renew, from their grant until their ending is confirmed. */
   readonly #held = new Set<Held>();
   /** The claims whose handlers take up a slot, even if the claim is lost. */
@@ -86,6 +88,7 @@ class Keeper {
   constructor(data: KeeperData) {
     this.#data = data;
     this.#cluster = new Cluster(data.settings);
+    this.#announcer = new Announcer(data, this.#cluster);
     if (!data.health) this.#start();
     else createServer((_, response) => this.#tellHealth(response)).listen(data.health, () => this.#start());
   }
@@ -93,6 +96,7 @@ class Keeper {
   #start(): void {
     this.#data.port.on("message", (message: ToKeeper) => this.#receive(message));
     setInterval(() => this.#tick(), TICK * 1000);
+    void this.#announcer.tick();
     this.#advance();
   }
 
@@ -109,6 +113,10 @@ class Keeper {
     if (message.kind === "stop") {
       this.#drainUntil = Math.min(this.#drainUntil ?? Infinity, now() + message.drain);
       this.#tick();
+      return;
+    }
+    if (message.kind === "serves") {
+      this.#announcer.change(message.serves);
       return;
     }
     if (message.key === this.#missed) {
@@ -142,6 +150,7 @@ class Keeper {
     this.#releaseUnstarted(time);
     for (const held of this.#running.values()) this.#enforceLimits(held, time);
     void this.#renew();
+    void this.#announcer.tick();
     if (!this.#takesTasks && this.#polled && !this.#endingPoll) void this.#endPoll(this.#polled);
     this.#advance();
   }
@@ -206,7 +215,9 @@ class Keeper {
     if (!this.#polled && this.#room() > 0) void this.#poll();
     if (this.#drainUntil === undefined) return;
     const isOverdue = now() >= this.#drainUntil + this.#data.grace + LAST_REPORTS;
-    if (this.#held.size + this.#running.size + this.#asked === 0 || isOverdue) this.#exit();
+    const isDrained = this.#held.size + this.#running.size === 0;
+    if (isDrained) this.#announcer.leave(() => this.#advance());
+    if ((isDrained && this.#asked === 0 && this.#announcer.hasLeft) || isOverdue) this.#exit();
   }
 
   #room(): number {

@@ -1,5 +1,6 @@
 // The errors of steps in an `app.task`: what is saved of them, how a replay throws them again, and which of them a failed attempt forgets.
 
+import { fingerprintOf, withFingerprint } from "../../running/fingerprints.js";
 import { SendManyError } from "../../sending/run.js";
 import * as own from "../../values/errors.js";
 import { causesOf, raisedOf, TEXT_MAX } from "../rules.js";
@@ -39,7 +40,8 @@ export class StepErrors {
   }
 
   add(step: Step, error: unknown): void {
-    const raised = { ...raisedOf(error), classes: CLASSES.filter(([, kind]) => error instanceof kind).map(([known]) => known) };
+    const classes = CLASSES.filter(([, kind]) => error instanceof kind).map(([known]) => known);
+    const raised = { ...raisedOf(error), classes, fingerprint: fingerprintOf(error) };
     this.#thrown.set(step.name, error);
     this.#recent.push({ ...step, end: Date.now(), error: `${raised.name}: ${raised.message}`.slice(0, TEXT_MAX), raised });
   }
@@ -57,12 +59,12 @@ export class StepErrors {
     }
   }
 
-  replay(stepName: string, { name, message, classes, fields }: Raised): Error {
+  replay(stepName: string, { name, message, classes, fields, fingerprint }: Raised): Error {
     const kind = CLASSES.find(([known]) => classes.includes(known))?.[1] ?? Error;
     const error = Object.assign(Reflect.construct(Error, [message], kind), fields, { name });
     this.#thrown.set(stepName, error);
     this.#versions.set(stepName, 0);
-    return error;
+    return withFingerprint(error, fingerprint);
   }
 
   /** Returns the steps whose errors have caused the handler's failure. */
