@@ -1,5 +1,6 @@
 """Stand-ins for a mail server and a payment provider. They write files, and fail as real services do."""
 
+import errno
 import os
 import random
 from email.message import EmailMessage
@@ -16,7 +17,8 @@ class CardDeclined(Exception):
 
 
 def deliver_mail(message_id: str, address: str, subject: str, text: str) -> None:
-    fail_sometimes(SMTPServerDisconnected("Connection unexpectedly closed"))
+    if has_bad_luck():
+        raise SMTPServerDisconnected("Connection unexpectedly closed")
     if address.endswith(".invalid"):
         raise SMTPRecipientsRefused({address: (550, b"No such user")})
     save_mail(message_id, address, subject, text)
@@ -27,17 +29,18 @@ def charge_card(key: str, customer: int, cents: int) -> None:
     if cents > CARD_LIMIT_CENTS:
         raise CardDeclined(f"{cents} cents exceed the limit of the card")
     save(f"payments/{key}.charge", f"{cents} cents from customer {customer}\n")
-    fail_sometimes(TimeoutError("the payment provider did not answer"))
+    if has_bad_luck():
+        raise TimeoutError("the payment provider did not answer")
 
 
 def refund(charge_key: str) -> None:
-    fail_sometimes(ConnectionResetError("the payment provider closed the connection"))
+    if has_bad_luck():
+        raise ConnectionResetError(errno.ECONNRESET, "the payment provider closed the connection")
     save(f"payments/{charge_key}.refund", "refunded\n")
 
 
-def fail_sometimes(error: Exception) -> None:
-    if random.random() < FAILURE_RATE:
-        raise error
+def has_bad_luck() -> bool:
+    return random.random() < FAILURE_RATE
 
 
 def save_mail(message_id: str, address: str, subject: str, text: str) -> None:

@@ -213,6 +213,11 @@ def test_ordinary_exceptions_make_tasks_dead(shop):
     shop.request("POST", "/customers/199/messages", text="Sale")
     assert "the mail server refuses nobody@example.invalid" in shop.await_task("queue=mail&status=FAILED")["reason"]
     assert "POST /devices/199 returned 404" in shop.await_task("queue=push&status=FAILED")["reason"]
+    shop.put("/customers/198", email="other.name@example.invalid")
+    await_condition(lambda: "other.name" in str(shop.look("/tasks?queue=mail&status=FAILED")), PATIENCE, "the second mail is dead")
+    mails, = shop.look("/dead/groups?queue=mail")["groups"]
+    assert mails["fingerprint"] == "SMTPRecipientsRefused in deliver_mail" and mails["count"] >= 2
+    assert [group["fingerprint"] for group in shop.look("/dead/groups?queue=push")["groups"]] == ["HttpError 404 in sendPush"]
 
 
 @pytest.mark.parametrize("csv, expected", [
