@@ -11,6 +11,7 @@ add_library(baton_commands_hot STATIC
   bench/bench_run.cc
   bench/bench_workload.cc
   consume/consume_command.cc
+  events/event_calls.cc
   events/event_printer.cc
   kit/async_output.cc
   kit/info_json.cc
@@ -18,6 +19,7 @@ add_library(baton_commands_hot STATIC
   kit/log_format.cc
   kit/output.cc
   kit/payload_json.cc
+  kit/short_text.cc
   produce/produce_run.cc
   produce/result_waiter.cc
   produce/task_source.cc
@@ -31,6 +33,11 @@ target_compile_options(baton_commands_hot PRIVATE $<$<CONFIG:Debug>:-O0>)  # The
 
 add_library(baton_commands STATIC
   agent/agent.cc
+  application/running_calls.cc
+  application/status.cc
+  application/type.cc
+  application/type_rows.cc
+  application/worker.cc
   archive/archive.cc
   archive/postgres_flag.cc
   agent/agent_operator.cc
@@ -39,10 +46,13 @@ add_library(baton_commands STATIC
   center.cc
   cert/cert.cc
   completion.cc
+  kit/announcer.cc
+  kit/calls.cc
   kit/confirm.cc
   kit/give_up.cc
   consume/consume.cc
   task/dead.cc
+  task/dead_groups.cc
   task/dead_show.cc
   events/events.cc
   fence/fence.cc
@@ -71,6 +81,8 @@ add_library(baton_commands STATIC
   task/task_actions.cc
   task/task_history.cc
   kit/task_ids.cc
+  kit/task_pager.cc
+  task/task_lists.cc
   task/task_logs.cc
   task/task_migrate.cc
   task/task_retry.cc

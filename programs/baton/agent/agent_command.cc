@@ -13,6 +13,7 @@
 #include "common/daemon/service_manager.h"
 #include "common/daemon/stderr_logger.h"
 #include "programs/baton/consume/consume_command.h"
+#include "programs/baton/kit/announcer.h"
 
 namespace baton::commands {
 namespace {
@@ -58,6 +59,8 @@ class AgentCommand {
         agent::AgentContext{runtime_.loop(), *client_, *host_, logger_}, setup_.agent,
         std::move(events));
     if (const Status started = agent_->start(); !started.ok()) return runtime_.fail(started);
+    // The ledger knows an agent's queues and types already.
+    announcer_.start(setup_.name, setup_.agent.profile.slots, {});
     host_->attach(runtime_.loop(), [this] { on_broken(); });
     service_.started(runtime_.loop(), [this] {
       return is_ready_ ? "ready: agent " + setup_.name
@@ -144,7 +147,8 @@ class AgentCommand {
   }
 
   void finish_if_over() {
-    if (ended_ && unreported_ == 0 && unprinted_bytes_ == 0) runtime_.finish(exit_code_);
+    if (ended_ && unreported_ == 0 && unprinted_bytes_ == 0)
+      announcer_.leave_and_finish(exit_code_);
   }
 
   Runtime& runtime_;
@@ -154,6 +158,7 @@ class AgentCommand {
   std::unique_ptr<agent::Host> host_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<agent::Agent> agent_;
+  Announcer announcer_{runtime_};
   std::size_t unreported_ = 0;  // Tasks that have ended, and wait for the cluster's answer.
   std::size_t unprinted_bytes_ = 0;
   int exit_code_ = 0;

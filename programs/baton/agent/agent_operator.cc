@@ -9,6 +9,7 @@
 #include "client/admin/migration.h"
 #include "common/base/agent_rules.h"
 #include "common/base/text/suggest.h"
+#include "programs/baton/application/running_calls.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/query.h"
 
@@ -39,14 +40,17 @@ Json agent_json(const client::ConsumerInfo& consumer) {
           {"without_room", agent.without_room}};
 }
 
-void print_agents(Query& query, RowWriter& rows, const std::string& cursor) {
-  const auto on_page = [&query, &rows](const Result<client::ConsumerPage>& page) {
+void print_agents(Query& query, RowWriter& rows, RunningCalls& running, const std::string& cursor) {
+  const auto on_page = [&query, &rows, &running](const Result<client::ConsumerPage>& page) {
     if (!page.ok()) return query.fail(page.status());
-    for (const client::ConsumerInfo& agent : page.value().consumers) rows.add(agent_json(agent));
+    for (const client::ConsumerInfo& agent : page.value().consumers) {
+      rows.add(agent_json(agent));
+      running.add(agent);
+    }
     if (!page.value().next.empty() && query.out().ok())
-      return print_agents(query, rows, page.value().next);
+      return print_agents(query, rows, running, page.value().next);
     rows.finish();
-    query.finish();
+    std::move(running).print_and_finish(query);
   };
   query.admin().list_agents("", kPageAgents, cursor, query.timeout(), on_page);
 }
@@ -59,7 +63,8 @@ int list_agents(CommonOptions common) {
                                        {"labels", "LABELS"},    {"manager", "MANAGER"}};
   return run_query(std::move(common), [&](Query& query) {
     print_agents(query,
-                 query.own(std::make_unique<RowWriter>(query.out(), query.format(), columns)), "");
+                 query.own(std::make_unique<RowWriter>(query.out(), query.format(), columns)),
+                 query.own(std::make_unique<RunningCalls>()), "");
   });
 }
 

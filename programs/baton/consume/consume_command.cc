@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <unistd.h>
+
 #include "agent/exec/claim_words.h"
 #include "common/base/messages.h"
 #include "common/base/status_macros.h"
@@ -87,7 +89,8 @@ void ConsumeCommand::start() {
     consumer.task = task.value();
     consumer.tasks_max = 1;
   }
-  client_ = runtime_.make_client();
+  const std::string name = "pid-" + std::to_string(::getpid());
+  client_ = runtime_.make_client(runtime_.options().managers, name);
   if (!client_) return;
   if (support_) start_runner();
   if (!options_.post.url.empty()) {
@@ -113,9 +116,18 @@ void ConsumeCommand::start() {
   if (!made.ok()) return runtime_.fail(made.status());
   consumer_ = std::move(made).value();
   if (intake_) intake_->control(*consumer_);
+  if (options_.task.empty()) announce(name);
   runtime_.set_on_interrupt([this](int signal) { interrupt(signal); });
   if (stderr_is_terminal())
     runtime_.loop().call_after(kWaitNoteAfter, [this] { note_paused_queues(); });
+}
+
+void ConsumeCommand::announce(std::string name) {
+  std::vector<client::ServedQueue> queues;
+  queues.reserve(options_.queues.size());
+  for (const std::string& queue : options_.queues)
+    queues.push_back({.name = queue, .any_type = true});
+  announcer_.start(std::move(name), options_.concurrency, std::move(queues));
 }
 
 // A paused queue must not look like an empty one. Errors are left to the consumer's own messages.
@@ -292,8 +304,9 @@ void ConsumeCommand::on_end(const client::ConsumerSummary& summary) {
 }
 
 void ConsumeCommand::finish_if_over() {
-  if (!ended_ || (runner_ && !runner_->idle())) return;
-  if (prints_ == 0) return runtime_.finish(code_of_end());
+  if (!ended_ || leaving_ || (runner_ && !runner_->idle())) return;
+  leaving_ = prints_ == 0;
+  if (leaving_) return announcer_.leave_and_finish(code_of_end());
   if (interrupted_ == 0 || std::exchange(hurrying_, true)) return;
   runtime_.loop().call_after(kPrintPatience, [this] { runtime_.finish(code_of_end()); });
 }

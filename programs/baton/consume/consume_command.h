@@ -16,6 +16,7 @@
 #include "agent/exec/nack_wish.h"
 #include "client/client.h"
 #include "client/consumer.h"
+#include "programs/baton/kit/announcer.h"
 #include "programs/baton/kit/runtime.h"
 #include "programs/baton/push/endpoint.h"
 #include "programs/baton/push/intake.h"
@@ -57,6 +58,7 @@ class ConsumeCommand {
 
  private:
   void start_runner();
+  void announce(std::string name);
   Status start_posting(client::ConsumerOptions& consumer);
   void note_paused_queues();
   void on_task(client::Claim claim);
@@ -84,7 +86,8 @@ class ConsumeCommand {
   std::unique_ptr<client::Consumer> consumer_;
   std::unique_ptr<push::Intake> intake_;       // Null without --post.
   std::unique_ptr<exec::ClaimRunner> runner_;  // Null without --exec or --post.
-  std::set<Token> superseded_;                 // Lost claims, except the cancelled ones.
+  Announcer announcer_{runtime_};
+  std::set<Token> superseded_;  // Lost claims, except the cancelled ones.
   std::set<Token> cancelled_;
   Status unanswered_;  // The last error of an operation, other than a lost claim.
   std::uint64_t prints_ = 0;
@@ -92,6 +95,7 @@ class ConsumeCommand {
   bool broken_ = false;  // The guardian was killed.
   int interrupted_ = 0;  // The signal number, or 0.
   bool ended_ = false;
+  bool leaving_ = false;
   bool hurrying_ = false;  // Interrupted, and waiting only for the reader of our output.
   client::ConsumerSummary summary_;
 };

@@ -1,11 +1,13 @@
 #include "programs/baton/events/event_printer.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdio>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "client/admin/migration.h"
 #include "client/events/output_events.h"
@@ -13,7 +15,9 @@
 #include "common/base/messages.h"
 #include "common/base/text/time_text.h"
 #include "common/base/text/visible.h"
+#include "programs/baton/events/event_calls.h"
 #include "programs/baton/kit/log_format.h"
+#include "programs/baton/kit/short_text.h"
 
 namespace baton::commands {
 namespace {
@@ -66,18 +70,20 @@ std::string event_line(const Json& event) {
   return visible(line);
 }
 
-// Indents the text, so that it cannot be taken for an event.
 std::string output_lines(const client::Event& event) {
-  HarmlessText harmless(false);
-  std::string text;
-  for (const LogPiece& piece : event.log) {
-    harmless.add(piece.has_text() ? piece.text : "--- " + missing_text(piece) + " ---", text);
-    harmless.end_line(text);
-  }
   std::string lines;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) lines += "  | " + line + "\n";
+  for (const LogPiece& piece : event.log)
+    lines += quoted_lines(piece.has_text() ? piece.text : "--- " + missing_text(piece) + " ---");
   return lines;
+}
+
+// The call stands before the id, and takes the room that the rest of the line leaves.
+std::string event_line_with_call(Json event, const std::string& call, std::size_t columns) {
+  constexpr std::size_t kCallColumnsMin = 40;
+  event.erase("type");
+  const std::size_t room = columns - std::min(columns, text_columns(event_line(event)) + 1);
+  event["task"] = fitted(call, std::max(room, kCallColumnsMin)) + " " + plain_text(event["task"]);
+  return event_line(event);
 }
 
 class EventPrinter {
@@ -88,14 +94,16 @@ class EventPrinter {
   void start() {
     client_ = runtime_.make_client();
     if (!client_) return;
+    if (runtime_.is_for_person()) call_reader_ = runtime_.make_client();
+    if (call_reader_) calls_ = std::make_unique<EventCalls>(runtime_.loop(), call_reader_->admin());
     give_up_later();
     watch_pipe();
-    const auto print = [this](const client::EventBatch& batch) { on_batch(batch); };
-    if (follow_) return read(options_, print);
+    const auto take = [this](const client::EventBatch& batch) { on_batch(batch); };
+    if (follow_) return read(options_, take);
     // Stop at the ledger's current position: we might never catch up with a busy one.
-    read({}, [this, print](const client::EventBatch& now) {
+    read({}, [this, take](const client::EventBatch& now) {
       end_ = now.cursor;
-      read(options_, print);
+      read(options_, take);
     });
   }
 
@@ -123,20 +131,32 @@ class EventPrinter {
            std::to_string(batch.kept_from) + " are not kept any more" +
            (restored ? ", or were lost in a restore" : ""));
     }
-    std::string lines;
-    const bool for_people = runtime_.options().format == OutputFormat::kTable;
-    for (const client::Event& event : batch.events) {
-      if (end_ && event.cursor > *end_) break;
-      lines += for_people ? event_line(event_json(event)) : json_text(event_json(event));
-      lines += '\n';
-      if (for_people && !event.log.empty()) lines += output_lines(event);
-    }
     reader_->pause();
-    runtime_.async_out().write(std::move(lines),
-                               [this, last = end_ && batch.cursor >= *end_](bool written) {
-                                 if (!written) return runtime_.finish_unread();
-                                 last ? runtime_.finish(0) : reader_->resume();
-                               });
+    const bool last = end_ && batch.cursor >= *end_;
+    if (!calls_) return print(batch.events, last);
+    calls_->read(batch.events, last, [this, events = batch.events, last] { print(events, last); });
+  }
+
+  void print(const std::vector<client::Event>& events, bool last) {
+    std::string lines;
+    for (const client::Event& event : events) {
+      if (end_ && event.cursor > *end_) break;
+      lines += text_of(event);
+    }
+    runtime_.async_out().write(std::move(lines), [this, last](bool written) {
+      if (!written) return runtime_.finish_unread();
+      last ? runtime_.finish(0) : reader_->resume();
+    });
+  }
+
+  [[nodiscard]] std::string text_of(const client::Event& event) const {
+    Json json = event_json(event);
+    if (runtime_.options().format != OutputFormat::kTable) return json_text(json) + "\n";
+    const std::string call = calls_ && event.task ? calls_->of(event) : "";
+    const std::string line =
+        call.empty() ? event_line(json)
+                     : event_line_with_call(std::move(json), call, runtime_.out().columns());
+    return line + "\n" + output_lines(event);
   }
 
   // After the first batch, --follow waits for the cluster indefinitely.
@@ -168,6 +188,8 @@ class EventPrinter {
   const bool follow_;
   std::unique_ptr<client::Client> client_;
   std::unique_ptr<client::EventReader> reader_;
+  std::unique_ptr<client::Client> call_reader_;  // Only on a terminal, like the next.
+  std::unique_ptr<EventCalls> calls_;
   std::optional<client::EventCursor> end_;
   bool begun_ = false;
   Status trouble_{ErrorCode::kUnavailable, "no answer in time"};

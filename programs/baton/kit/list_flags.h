@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "programs/baton/kit/program.h"
 #include "programs/baton/kit/query.h"
@@ -23,14 +24,22 @@ struct ListFlags {
   std::string type;
   std::string name;
   std::string reason_like;
+  std::vector<client::FieldMatch> where;
+  TaskId parent;
 
   enum class Use : std::uint8_t { kList, kAction };
   // Adds -q and the filters.
   void add_to(CLI::App& command, Use use);
+  void add_queue_and_type_to(CLI::App& command, Use use);
   // Returns true if any of these flags but --reason was given.
   [[nodiscard]] bool given() const;
+  // Returns true if a filter other than -q and --type was given.
+  [[nodiscard]] bool splits_groups() const;
   // Without a queue, the listing is of all queues, newest first.
   [[nodiscard]] TaskListing listing(client::TaskState state, WallTime now) const;
+
+ private:
+  [[nodiscard]] bool has_finer_filter() const;
 };
 
 // The --limit and --all flags of list commands.
@@ -40,11 +49,5 @@ struct PageFlags {
   void add_to(CLI::App& command);
   [[nodiscard]] std::uint64_t rows_max() const;
 };
-
-// Prints the matching tasks and finishes the query. Fails with not_found if the queue does not
-// exist.
-void list_tasks(Query& query, const TaskListing& listing, const PageFlags& pages);
-// Prints how many of the matching tasks have each reason, and finishes the query like list_tasks().
-void list_reasons(Query& query, const TaskListing& listing, const PageFlags& pages);
 
 }  // namespace baton::commands

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "common/base/text/plain_text.h"
 #include "common/base/text/utf8.h"
 #include "common/base/text/visible.h"
 
@@ -60,6 +61,17 @@ void HarmlessText::end_line(std::string& out) {
   if (std::exchange(coloured_, false)) out += "\x1b[0m";
   if (std::exchange(in_line_, false)) out += '\n';
   after_return_ = false;
+}
+
+std::string quoted_lines(std::string_view text) {
+  HarmlessText harmless(false);
+  std::string plain;
+  harmless.add(text, plain);
+  harmless.end_line(plain);
+  std::string lines;
+  for (std::string_view rest = plain; !rest.empty();)
+    lines.append("  | ").append(take_until(rest, '\n')).append("\n");
+  return lines;
 }
 
 std::string missing_text(const LogPiece& piece) {

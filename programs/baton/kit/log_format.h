@@ -31,6 +31,9 @@ class HarmlessText {
   bool after_return_ = false;  // A carriage return has just ended a line.
 };
 
+// Returns the text as harmless lines that begin with "  | ", so that they cannot be taken for ours.
+std::string quoted_lines(std::string_view text);
+
 // Returns a sentence about a piece without text.
 std::string missing_text(const LogPiece& piece);
 Json log_piece_json(const LogPiece& piece);

@@ -2,6 +2,7 @@
 // stderr.
 #pragma once
 
+#include <cstddef>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -17,7 +18,7 @@ enum class OutputFormat { kTable, kJson, kJsonLines };
 // An output stream that notices when its reader is gone.
 class Output {
  public:
-  explicit Output(std::FILE* file) : file_(file) {}
+  explicit Output(std::FILE* file);
 
   // All return false once any write has failed. Nothing is written after that.
   // Prints text for people, through visible().
@@ -26,9 +27,12 @@ class Output {
   bool write(std::string_view bytes);
   bool flush();
   [[nodiscard]] bool ok() const { return ok_; }
+  // Returns the width of the terminal, or 0 if this is no terminal.
+  [[nodiscard]] std::size_t columns() const { return columns_; }
 
  private:
   std::FILE* file_;
+  std::size_t columns_;
   bool ok_ = true;
 };
 
@@ -40,6 +44,10 @@ struct Column {
   bool optional = false;
   // The last column may be optional by itself, so that a released table keeps its shape without it.
   bool by_itself = false;
+  // A table that is wider than its terminal loses its minor columns, from the right. Then the
+  // columns with `cut_to` are cut, the widest first, but not below that width.
+  bool is_minor = false;
+  std::size_t cut_to = 0;
 };
 
 // Prints rows as an aligned table, a JSON array or JSON lines. A table is buffered 10,000 rows at a
@@ -49,9 +57,17 @@ class RowWriter {
   RowWriter(Output& output, OutputFormat format, std::vector<Column> columns);
 
   bool add(const Json& row);
+  // Prints the rows so far. Later rows of a table may need wider columns.
+  bool flush();
   bool finish();
 
  private:
+  void choose_columns();
+  [[nodiscard]] std::size_t width_of(const std::string& cell) const;
+  void measure();
+  [[nodiscard]] std::size_t excess(const std::vector<std::size_t>& widths) const;
+  void drop_minor_columns();
+  [[nodiscard]] std::vector<std::size_t> cut_widths() const;
   bool print_table();
 
   Output& output_;

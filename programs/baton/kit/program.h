@@ -83,10 +83,13 @@ class Program {
   std::function<int()> chosen_;
 };
 
+void add_status(Program& program);
 void add_produce(Program& program);
 void add_consume(Program& program);
 void add_agent(Program& program);
 void add_task(Program& program);
+void add_type(Program& program);
+void add_worker(Program& program);
 void add_queue(Program& program);
 void add_schedule(Program& program);
 void add_topic(Program& program);

@@ -23,9 +23,13 @@ class Query {
   [[nodiscard]] client::Admin& admin() { return client_->admin(); }
   [[nodiscard]] Duration timeout() const { return runtime_.options().timeout; }
   [[nodiscard]] OutputFormat format() const { return runtime_.options().format; }
+  // Returns true for a table on a terminal, whose form no program relies on.
+  [[nodiscard]] bool is_for_person() const { return runtime_.is_for_person(); }
   [[nodiscard]] Output& out() { return runtime_.out(); }
   [[nodiscard]] AsioLoop& loop() { return runtime_.loop(); }
   [[nodiscard]] client::Client& client() { return *client_; }
+  // Returns a further client, as Runtime::make_client() does.
+  [[nodiscard]] std::unique_ptr<client::Client> make_client() { return runtime_.make_client(); }
 
   // Keeps `part` alive until the query ends, and destroys it before the client.
   template <class T>

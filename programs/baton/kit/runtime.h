@@ -49,6 +49,10 @@ class Runtime {
   [[nodiscard]] AsioTransport& transport() { return transport_; }
   [[nodiscard]] Logger& logger() { return logger_; }
   [[nodiscard]] Output& out() { return out_; }
+  // Returns true for a table on a terminal, whose form no program relies on.
+  [[nodiscard]] bool is_for_person() const {
+    return options_.format == OutputFormat::kTable && out_.columns() > 0;
+  }
   // Standard output for commands that must not block on its reader.
   [[nodiscard]] AsyncOutput& async_out() { return async_out_; }
 

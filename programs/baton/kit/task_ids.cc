@@ -86,30 +86,52 @@ class ListedIds final : public TaskIds {
       : loop_(loop), admin_(admin), listing_(std::move(listing)), timeout_(timeout) {}
 
   void next(std::size_t max, Done done) override {
-    if (ended_) return loop_.post([done = std::move(done)] { done(std::vector<TaskId>()); });
+    if (ended_ || !ready_.empty())
+      return loop_.post([this, max, done = std::move(done)] { done(take(max)); });
+    // Where few tasks match, small pages would take many round trips.
+    read(listing_.group || listing_.searches() ? kPageIdsMax : max, max, std::move(done));
+  }
+
+  [[nodiscard]] std::string warning() const override { return partial_warning(search_); }
+
+ private:
+  static constexpr std::size_t kPageIdsMax = 1000;
+
+  void read(std::size_t limit, std::size_t max, Done done) {
     admin_.list_tasks(
-        listing_.queue, listing_.state, listing_.filter, static_cast<std::uint32_t>(max), cursor_,
-        timeout_,
-        [this, max, done = std::move(done)](const Result<client::TaskPage>& page) mutable {
-          on_page(page, max, std::move(done));
+        listing_.queue, listing_.state, listing_.filter, static_cast<std::uint32_t>(limit), cursor_,
+        listing_.page_timeout(timeout_),
+        [this, limit, max, done = std::move(done)](const Result<client::TaskPage>& page) mutable {
+          // Long reasons can make a page too large; retry with fewer tasks.
+          if (page.status().code() == ErrorCode::kTooLarge && limit > 1)
+            return read(std::max<std::size_t>(1, limit / 4), max, std::move(done));
+          if (!page.ok()) return done(page.status());
+          add(page.value());
+          // An empty page need not be the last: each page scans only a bounded part of the queue.
+          if (ready_.empty() && !ended_) return read(limit, max, std::move(done));
+          if (found_ == 0 && !listing_.queue.empty()) return ask_for_queue(std::move(done));
+          done(take(max));
         });
   }
 
- private:
-  void on_page(const Result<client::TaskPage>& page, std::size_t max, Done done) {
-    // Long reasons can make a page too large; retry with fewer tasks.
-    if (page.status().code() == ErrorCode::kTooLarge && max > 1)
-      return next(std::max<std::size_t>(1, max / 4), std::move(done));
-    if (!page.ok()) return done(page.status());
-    std::vector<TaskId> ids;
-    for (const client::TaskInfo& task : page.value().tasks) ids.push_back(task.task);
-    cursor_ = page.value().next;
-    ended_ = cursor_.empty();
-    // An empty page need not be the last: each page scans only a bounded part of the queue.
-    if (ids.empty() && !ended_) return next(max, std::move(done));
-    if (ids.empty() && !found_) return ask_for_queue(std::move(done));
-    found_ = true;
-    done(std::move(ids));
+  void add(const client::TaskPage& page) {
+    const std::optional<client::ErrorGroupId>& group = listing_.group;
+    const auto has_all = [&] { return group && found_ == group->count; };
+    for (const client::TaskInfo& task : page.tasks) {
+      if (has_all() || (group && !group->covers(task))) continue;
+      ready_.push_back(task.task);
+      ++found_;
+    }
+    if (page.search) search_ = *page.search;
+    cursor_ = page.next;
+    ended_ = cursor_.empty() || has_all();
+  }
+
+  std::vector<TaskId> take(std::size_t max) {
+    const auto end = ready_.begin() + static_cast<std::ptrdiff_t>(std::min(max, ready_.size()));
+    std::vector<TaskId> ids(ready_.begin(), end);
+    ready_.erase(ready_.begin(), end);
+    return ids;
   }
 
   void ask_for_queue(Done done) {
@@ -125,11 +147,23 @@ class ListedIds final : public TaskIds {
   const TaskListing listing_;
   const Duration timeout_;
   std::string cursor_;
-  bool found_ = false;  // At least one task was returned.
+  std::vector<TaskId> ready_;  // Listed, and not supplied yet.
+  std::uint64_t found_ = 0;
+  client::SearchProgress search_;
   bool ended_ = false;
 };
 
 }  // namespace
+
+std::string partial_warning(const client::SearchProgress& search) {
+  if (search.unreachable_shards.empty()) return "";
+  std::string text = "warning: the result is partial, because ";
+  text += search.unreachable_shards.size() == 1 ? "shard" : "shards";
+  for (const ShardId shard : search.unreachable_shards)
+    text += " " + std::to_string(shard.value()) + ",";
+  text.pop_back();
+  return text + " could not be searched; see `baton shard ls`";
+}
 
 std::string check_id_word(const std::string& word) {
   return word == "-" ? "" : parse_task_id(word).status().message();

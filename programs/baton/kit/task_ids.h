@@ -2,13 +2,16 @@
 // by listing a queue.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "client/admin.h"
+#include "common/base/error_groups.h"
 #include "common/base/status.h"
 #include "common/net/asio_loop.h"
 
@@ -23,6 +26,8 @@ class TaskIds {
   // REQUIRES: 1 <= max <= 1,000.
   using Done = std::function<void(Result<std::vector<TaskId>>)>;
   virtual void next(std::size_t max, Done done) = 0;
+  // Returns a warning if tasks may be missing from the ids so far, and otherwise "".
+  [[nodiscard]] virtual std::string warning() const { return ""; }
 };
 
 // Returns an error message unless `word` is a task id or "-" (stdin).
@@ -38,7 +43,19 @@ struct TaskListing {
   std::string queue;
   client::TaskState state = client::TaskState::kReady;  // kNone matches any state.
   client::TaskFilter filter;
+  // Only the tasks that were counted in this group. Only make_listed_ids() applies it.
+  std::optional<client::ErrorGroupId> group;
+
+  [[nodiscard]] bool searches() const { return !filter.where.empty(); }
+  // A page of a search takes a while even if all is well.
+  [[nodiscard]] Duration page_timeout(Duration timeout) const {
+    return searches() ? timeout + std::chrono::seconds(2) : timeout;
+  }
 };
+
+// Returns a warning that names the shards which the search could not reach, or "".
+std::string partial_warning(const client::SearchProgress& search);
+
 // Supplies every task that matches `listing`. Fails with not_found if the queue does not exist.
 std::unique_ptr<TaskIds> make_listed_ids(AsioLoop& loop, client::Admin& admin, TaskListing listing,
                                          Duration timeout);

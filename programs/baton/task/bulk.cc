@@ -140,7 +140,9 @@ void BulkAction::finish() {
   const bool none = counts_.all() == 0;
   if (none && broken_.ok()) print_message("no matching tasks");
   if (!none && (counts_.refused > 0 || !broken_.ok())) counts_.print("", plan_.done, plan_.dry_run);
-  if (counts_.refused == 0 && broken_.ok()) return query_.finish(0);
+  const std::string missing = ids_->warning();
+  print_message_lines(missing);
+  if (counts_.refused == 0 && broken_.ok()) return query_.finish(missing.empty() ? 0 : kPartlyDone);
   if (counts_.done > 0) return query_.finish(kPartlyDone);
   query_.finish(exit_code_of_request(broken_.ok() ? first_refusal_ : broken_));
 }

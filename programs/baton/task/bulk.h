@@ -39,9 +39,9 @@ struct BulkCounts {
   void print(const char* before, const std::string& what, bool dry_run) const;
 };
 
-// Prints a row per task and finishes the query with 0 if all succeeded, 8 if some did, or else the
-// code of the first refusal. A dry run predicts each outcome instead. If interrupted, prints the
-// outcomes so far.
+// Prints a row per task and finishes the query with 0 if all succeeded, 8 if some did or the
+// search for the tasks was partial, or else the code of the first refusal. A dry run predicts each
+// outcome instead. If interrupted, prints the outcomes so far.
 class BulkAction {
  public:
   BulkAction(Query& query, BulkPlan plan, std::unique_ptr<TaskIds> ids);

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "programs/baton/kit/calls.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/query.h"
 
@@ -57,8 +58,11 @@ class DeadShow {
         return query_.fail({ErrorCode::kNotFound, "task " + to_string(task_) + " is not dead but " +
                                                       std::string(client::to_string(state))});
       }
-      shown_ = to_json(info.value());
-      next_page("");
+      const auto go_on = [this, task = info.value()](const Calls& calls) {
+        shown_ = with_call(query_, task, call_of(calls, task_, task.type), to_json(task));
+        next_page("");
+      };
+      query_.is_for_person() ? fetch_calls(query_.admin(), {info.value()}, go_on) : go_on({});
     });
   }
 

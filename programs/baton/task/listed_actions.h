@@ -1,4 +1,4 @@
-// Commands that act on tasks selected either by id, or by queue, state and filters.
+// Commands that act on tasks selected by id, by queue, state and filters, or by their group.
 #pragma once
 
 #include <string>

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -11,8 +12,11 @@
 
 #include "client/admin/state_choice.h"
 #include "common/base/limits.h"
+#include "common/base/text/call_text.h"
 #include "common/base/text/visible.h"
 #include "gateway/amqp/wire/json.h"
+#include "gateway/amqp/wire/message.h"
+#include "programs/baton/kit/calls.h"
 #include "programs/baton/kit/info_json.h"
 #include "programs/baton/kit/list_flags.h"
 #include "programs/baton/kit/program.h"
@@ -20,6 +24,7 @@
 #include "programs/baton/produce/result_waiter.h"
 #include "programs/baton/task/task_actions.h"
 #include "programs/baton/task/task_history.h"
+#include "programs/baton/task/task_lists.h"
 #include "programs/baton/task/task_logs.h"
 #include "programs/baton/task/task_migrate.h"
 #include "programs/baton/task/workflow_show.h"
@@ -40,21 +45,40 @@ TaskId task_id(const std::string& text) {
 
 // ---- one task -----------------------------------------------------------------------------------
 
+// A person sees a line for each header, without the secrets.
+void put_headers(Query& query, Json& json, const std::string& headers) {
+  const Json named =
+      Json::parse(amqp::table_json(amqp::named_headers(headers).bytes()), nullptr, false);
+  const bool has_names = named.is_object() && !named.empty();
+  const bool as_lines = has_names && query.is_for_person();
+  if (const auto message = amqp::message_json(headers)) {
+    json["amqp"] = Json::parse(*message, nullptr, false);
+    if (as_lines && json["amqp"].is_object()) json["amqp"].erase("headers");
+  } else if (!headers.empty() && !as_lines) {
+    put_bytes(json, "headers", headers);
+  }
+  if (has_names && query.format() != OutputFormat::kTable) json["named_headers"] = named;
+  if (!as_lines) return;
+  for (const auto& [name, value] : named.items())
+    json["header " + name] = is_secret_name(name) ? Json("***") : value;
+}
+
 // The managers that have the headers and the result may be down. The rest is shown all the same.
 void show_with_headers(Query& query, const client::TaskInfo& task, Json json) {
-  if (!task.payload_kept) return show_with_workflow(query, task, std::move(json));
+  const auto show = [&query, task, json = std::move(json)](const client::TaskContent* content) {
+    std::optional<std::string_view> payload;
+    if (content != nullptr) payload = content->payload;
+    Json shown =
+        with_call(query, task, task.type.empty() ? "" : call_text(task.type, payload), json);
+    if (content != nullptr) put_headers(query, shown, content->headers);
+    show_with_workflow(query, task, std::move(shown));
+  };
+  if (!task.payload_kept) return show(nullptr);
   const Duration patience = std::min<Duration>(query.timeout(), std::chrono::seconds(1));
-  query.admin().task_content(
-      task.task, 1, patience,
-      [&query, task, json = std::move(json)](const Result<client::TaskContent>& content) mutable {
-        const std::string headers = content.ok() ? content.value().headers : "";
-        if (const auto message = amqp::message_json(headers)) {
-          json["amqp"] = Json::parse(*message, nullptr, false);
-        } else if (!headers.empty()) {
-          put_bytes(json, "headers", headers);
-        }
-        show_with_workflow(query, task, std::move(json));
-      });
+  query.admin().task_content(task.task, query.is_for_person() ? kCallPayloadBytes : 1, patience,
+                             [show](const Result<client::TaskContent>& content) {
+                               show(content.ok() ? &content.value() : nullptr);
+                             });
 }
 
 void show_with_result(Query& query, const client::TaskInfo& task) {
@@ -308,11 +332,17 @@ void add_list(Program& program, CLI::App& noun) {
       {.name = "ls",
        .summary = "List the unfinished tasks and the finished ones that are kept. Without -q, "
                   "those of all "
-                  "queues, newest first.",
+                  "queues, newest first.\n"
+                  "With --where, the managers search their payloads, newest first, and hits are "
+                  "printed as they come.\n"
+                  "Ctrl-C stops the search. It exits with 8 if a shard could not be searched.",
        .examples = "  baton task ls -q mail --state dead\n"
                    "  baton task ls -q mail --state claimed --older-than 1h\n"
                    "  baton task ls -q mail --retrying\n"
                    "  baton task ls --type shell --name backup\n"
+                   "  baton task ls --where customer=4711\n"
+                   "  baton task ls --where order.country=DE --type send_invoice --state dead\n"
+                   "  baton task ls --parent 17592186044417\n"
                    "  baton task ls -q mail --all -o jsonl | jq -r .id"},
       [options](CommonOptions common) {
         return run_query(std::move(common), [&](Query& query) {
