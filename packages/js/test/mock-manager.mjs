@@ -16,6 +16,10 @@ export async function appWithMock(t, answer, options) {
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const app = new App({ url: `127.0.0.1:${server.address().port}`, ...options });
-  t.after(() => app.close().then(() => server.close().closeAllConnections()));
+  t.after(async () => {
+    await app.close();
+    server.close();
+    server.closeAllConnections();
+  });
   return { app, asked };
 }
