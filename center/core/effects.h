@@ -274,7 +274,7 @@ struct Effects {
   // The next four are empty before Rules::k5.
   std::vector<std::string> types{};  // the distinct task types in `transitions`
   std::vector<Presence> presence{};  // in order
-  std::vector<Millis> waited{};      // time from storing to grant, for each first attempt
+  std::vector<Millis> waited{};      // time from storing to grant, for each first claim
   std::vector<Millis> ran{};         // duration of each attempt that ended and counts
 
   std::vector<Wake> wakes{};

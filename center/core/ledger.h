@@ -173,6 +173,14 @@ class Ledger {
   // `acked` is true for a parent that was acked.
   using VisitRow = std::function<void(TaskId, TaskState, Token, bool acked)>;
   void visit_rows(const VisitRow& visit) const;
+  // Looks at `limit` tasks from `from` on, and visits those with a type. Returns the next, if any.
+  using VisitTyped = std::function<void(TaskId, QueueId, TaskState, std::string_view type)>;
+  [[nodiscard]] TaskId visit_typed(TaskId from, std::size_t limit, const VisitTyped& visit) const;
+  // Visits the queue of each line and claim (`open`) and of the last poll of each consumer but agents.
+  using VisitServed = std::function<void(const SessionId&, std::string_view queue, bool open)>;
+  void visit_served(const VisitServed& visit) const;
+  [[nodiscard]] std::string_view user_of(const SessionId& session) const;  // It must be known.
+  [[nodiscard]] Millis age_of(TaskId task) const;  // REQUIRES: queue_of(task) is set.
   // Looks at a few hundred tasks of the shard from `from` on, and adds those that have a row to
   // `found`. Returns where to continue, or an unset offset at the end of the shard.
   [[nodiscard]] Offset find_rows(ShardId shard, Offset from, std::vector<TaskId>& found) const;

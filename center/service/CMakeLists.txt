@@ -23,6 +23,13 @@ add_library(baton_center_service STATIC
   figures/past_keeper.cc
   figures/queue_failures.cc
   figures/queue_progress.cc
+  figures/task_stopwatch.cc
+  figures/type_counts.cc
+  figures/type_keeper.cc
+  figures/type_timeline.cc
+  workers/type_list.cc
+  workers/type_coverage.cc
+  workers/worker_profiles.cc
   command_queue.cc
   command_service.cc
   entry_proposer.cc

@@ -8,6 +8,7 @@
 #include "center/service/memory/memory_watch.h"
 #include "center/service/ready_times.h"
 #include "center/service/replicas/replica.h"
+#include "center/service/workers/type_list.h"
 #include "center/storage/restore_items.h"
 #include "common/base/random.h"
 #include "version.h"
@@ -90,7 +91,14 @@ CenterState CenterNode::state() const {
           *ready_,
           host != nullptr ? &host->figures() : nullptr,
           serving ? channels_->service()->shards().count() : ShardCounts(),
-          [this] { return channels_->service()->scheduler().figures(); }};
+          [this] { return channels_->service()->scheduler().figures(); },
+          [this] {
+            LedgerHost& leader = *replica_->host();
+            const MonoTime now = context_.loop.now();
+            const TypeCoverage coverage(leader.ledger(), channels_->service()->profiles(), now);
+            return measure_types(leader.ledger(), leader.types(), coverage,
+                                 leader.figures().type_time(now));
+          }};
 }
 
 void CenterNode::announce_drain() { replica_->fellows().set_stopping(); }

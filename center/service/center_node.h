@@ -8,8 +8,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "center/service/center_metrics.h"
+#include "center/service/figures/type_metrics.h"
 #include "center/service/memory/memory_probe.h"
 #include "center/service/peers.h"
 #include "center/service/schedules/schedule_figures.h"
@@ -91,10 +93,11 @@ struct CenterState {
   Millis since_entry{0};           // Time since the last entry. Valid only while serving.
   const Histogram& syncs;
   const TaskTimes& times;
-  const ReadyTimes& ready;                       // Valid only while serving.
-  const LedgerFigures* figures;                  // Not null while serving.
-  ShardCounts shards{};                          // Valid only while serving.
-  std::function<ScheduleFigures()> schedules{};  // Call it only while serving.
+  const ReadyTimes& ready;                            // Valid only while serving.
+  const LedgerFigures* figures;                       // Not null while serving.
+  ShardCounts shards{};                               // Valid only while serving.
+  std::function<ScheduleFigures()> schedules{};       // Call it only while serving.
+  std::function<std::vector<TypeMetrics>()> types{};  // Likewise.
 };
 
 // The fields of CenterState that are cheap to read.

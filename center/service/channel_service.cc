@@ -24,7 +24,7 @@ Status stopping() { return Status(ErrorCode::kUnavailable, "this center is stopp
 
 bool shows_consumers(const v1::Query& query) {
   return query.has_queue_show() || query.has_queue_list() || query.has_consumer_list() ||
-         query.has_task_explain();
+         query.has_task_explain() || query.has_type_list();
 }
 
 }  // namespace
@@ -63,9 +63,11 @@ ChannelService::ChannelService(Loop& loop, Logger& logger, LedgerHost& host, Out
       restore_(logger, host.ledger(), proposer_, centers),
       scheduler_(loop, logger, host.ledger(), proposer_, access_, timekeeper_.calendar()),
       schedules_(logger, host.ledger(), scheduler_, order_, room_, access_, timekeeper_.calendar()),
+      profiles_(loop.now()),
       queries_(
           loop, logger, host, proposer_, order_, finalizer_, centers, shards_, access_,
-          timekeeper_.calendar(), room_, ListQueries(loop, host, liveness_, connections_, centers),
+          timekeeper_.calendar(), room_, profiles_,
+          ListQueries(loop, host, liveness_, connections_, centers, profiles_),
           [this](Incarnation manager, std::uint64_t number) {
             return pushes_.ask_for_beat(host_.ledger().index(), manager, number);
           },

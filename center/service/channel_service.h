@@ -29,6 +29,7 @@
 #include "center/service/time/manager_liveness.h"
 #include "center/service/time/timekeeper.h"
 #include "center/service/unsent_grants.h"
+#include "center/service/workers/worker_profiles.h"
 #include "common/base/limits.h"
 #include "common/net/reply.h"
 
@@ -73,6 +74,7 @@ class ChannelService {
   [[nodiscard]] Finalizer& finalizer() { return finalizer_; }
   [[nodiscard]] const ShardService& shards() const { return shards_; }
   [[nodiscard]] Scheduler& scheduler() { return scheduler_; }
+  [[nodiscard]] WorkerProfiles& profiles() { return profiles_; }
   [[nodiscard]] BackupService& backups() { return backups_; }
   [[nodiscard]] RestoreService& restore() { return restore_; }
   void set_disk_low(std::string why) {
@@ -121,6 +123,7 @@ class ChannelService {
   RestoreService restore_;
   Scheduler scheduler_;
   ScheduleService schedules_;
+  WorkerProfiles profiles_;
   QueryService queries_;
 
   std::vector<std::string> centers_told_;

@@ -141,6 +141,7 @@ class LedgerHost {
     return ledger_.rules() == Rules::k1 ? Millis(0) : clock() - ledger_.clock();
   }
   [[nodiscard]] const LedgerFigures& figures() const { return figures_; }
+  [[nodiscard]] TypeKeeper& types() { return figures_.types(); }
   [[nodiscard]] FreedLog& freed() { return figures_.freed(); }
   [[nodiscard]] const ReplicatedLog& log() const { return *log_; }
   [[nodiscard]] Lsn snapshot_index() const { return snapshot_index_; }

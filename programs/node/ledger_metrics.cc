@@ -1,10 +1,13 @@
 #include "programs/node/ledger_metrics.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <initializer_list>
 #include <limits>
 #include <string>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "center/service/figures/ledger_figures.h"
 #include "center/service/ready_times.h"
@@ -124,6 +127,50 @@ void add_queue(MetricList& list, const center::QueueView& queue, Millis since_en
              queue.key_window_ratio, {name});
 }
 
+// Percentiles are gauges, because histograms of their precision would need 200 series for each type.
+void add_type(MetricList& list, const center::TypeMetrics& figures) {
+  const auto& [info, totals] = figures;
+  const MetricList::Labels::value_type queue{"queue", info.queue};
+  const MetricList::Labels::value_type type{"type", info.type};
+  list.counter("baton_type_created_total", "Tasks of the type that were created.", totals.created,
+               {queue, type});
+  for (const auto& [outcome, tasks] : ByWord{{"done", totals.done}, {"dead", totals.dead}}) {
+    list.counter("baton_type_finished_total", "Tasks of the type that ended.", tasks,
+                 {queue, type, {"outcome", outcome}});
+  }
+  list.counter("baton_type_failures_total",
+               "Attempts of the type, or of its steps, that failed or timed out.", totals.failed,
+               {queue, type});
+  for (const auto& [state, tasks] : ByWord{{"ready", info.ready},
+                                           {"delayed", info.waiting - info.ready},
+                                           {"claimed", info.running}}) {
+    list.gauge("baton_type_tasks", "Current number of tasks, by type and state.", tasks,
+               {queue, type, {"state", state}});
+  }
+  list.gauge("baton_type_workers", "Workers and agents that are known to run the type.",
+             info.workers, {queue, type});
+  list.gauge("baton_type_unserved", "1 while the type has waiting tasks, and no worker knows it.",
+             info.unserved, {queue, type});
+  const client::TypeFigures& lately = info.total;
+  for (const auto& [percentile, waited, ran] :
+       {std::tuple("50", lately.wait_p50, lately.run_p50),
+        std::tuple("95", lately.wait_p95, lately.run_p95)}) {
+    if (waited) {
+      list.gauge(
+          "baton_type_wait_seconds",
+          "Time from becoming ready to the claim, in the last 5 minutes. Absent without claims.",
+          std::chrono::duration<double>(*waited).count(),
+          {queue, type, {"percentile", percentile}});
+    }
+    if (ran) {
+      list.gauge("baton_type_run_seconds",
+                 "Time from a claim to its end, in the last 5 minutes. Absent if none has ended.",
+                 std::chrono::duration<double>(*ran).count(),
+                 {queue, type, {"percentile", percentile}});
+    }
+  }
+}
+
 }  // namespace
 
 void LedgerMetrics::add(MetricList& list, const center::CenterState& state, MonoTime now) {
@@ -138,8 +185,11 @@ void LedgerMetrics::add(MetricList& list, const center::CenterState& state, Mono
     state.figures->fill(queue, now);
     if (queue.flow == client::QueueFlow::kBusy) queue.stalled_for = {};
   }
-  for (const center::QueueView& queue : top_.choose(std::move(all.queues), now)) {
-    add_queue(list, queue, state.since_entry);
+  const std::vector<center::QueueView> named = top_.choose(std::move(all.queues), now);
+  for (const center::QueueView& queue : named) add_queue(list, queue, state.since_entry);
+  for (const center::TypeMetrics& type : state.types()) {
+    if (std::ranges::contains(named, type.info.queue, &center::QueueView::name))
+      add_type(list, type);
   }
 }
 

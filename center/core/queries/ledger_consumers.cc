@@ -125,6 +125,22 @@ ConsumerPage Ledger::list_agents(std::string_view name, std::string_view cursor,
   return page;
 }
 
+void Ledger::visit_served(const VisitServed& visit) const {
+  for (auto at = tables_->sessions.by_id().begin(); !at.done(); ++at) {
+    const Session& session = tables_->sessions[at->second];
+    if (session.of_agent || !is_listed(*tables_, session)) continue;
+    const auto open = [&](QueueId queue) { visit(session.id, queue_name(queue), true); };
+    for (const std::uint32_t line : session.lines) open(tables_->lines[line].queue);
+    session.claims.for_each([&](Token, std::uint32_t slot) { open(tables_->rows[slot].queue); });
+    for (const SessionDemand& demand : session.poll) visit(session.id, demand.queue, false);
+    if (session.bearer && rules() < Rules::k8) visit(session.id, /*unknown*/ "", false);
+  }
+}
+
+std::string_view Ledger::user_of(const SessionId& session) const {
+  return tables_->sessions[tables_->sessions.find(session)].user;
+}
+
 std::uint64_t Ledger::count_agents(AgentState state) const {
   std::uint64_t count = 0;
   for (auto at = tables_->agents.by_name().begin(); !at.done(); ++at)

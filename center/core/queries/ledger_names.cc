@@ -93,6 +93,22 @@ void Ledger::visit_rows(const VisitRow& visit) const {
   visit_unclaimed(*tables_, visit);
 }
 
+TaskId Ledger::visit_typed(TaskId from, std::size_t limit, const VisitTyped& visit) const {
+  for (const Shard& shard : tables_->members.shards()) {
+    if (tables_->titles.empty() || shard.id < from.shard()) continue;
+    Offset at = shard.id == from.shard() ? from.offset() : Offset(1);
+    for (; (at = shard.tasks.next_live(at)) < shard.tasks.end(); at = at.next()) {
+      const TaskId task(shard.id, at);
+      if (limit-- == 0) return task;
+      const std::string& type = shared_options_of(*tables_, task).type;
+      if (!type.empty()) visit(task, queue_of(task), facts_of(*tables_, task).state, type);
+    }
+  }
+  return {};
+}
+
+Millis Ledger::age_of(TaskId task) const { return center::age_of(*tables_, task); }
+
 Offset Ledger::find_rows(ShardId shard, Offset from, std::vector<TaskId>& found) const {
   constexpr int kTasksAtOnce = 512;
   const TaskPages& pages = tables_->members.shard(shard).tasks;

@@ -96,8 +96,8 @@ void add_claim(Work& work, TaskId task, const TaskFacts& facts, Token token,
   if (work.since(Rules::k5)) {
     row.started = false;
     row.claimed_real_ms = work.real_ms();
-    if (row.attempt == 1 && row.last_end != LastEnd::kPostponed)
-      work.effects.waited.push_back(age_of(tables, task));
+    // A task that had a row was claimed before or was dead, so its age is not its wait.
+    if (facts.row == kNoSlot) work.effects.waited.push_back(age_of(tables, task));
   }
   add_grant(tables, session, row, work.effects.grants);
 }

@@ -4,6 +4,7 @@
 // that takes the lead has the same charts as the last leader, as far back as its start reaches.
 #pragma once
 
+#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,7 @@
 #include "center/service/figures/past_keeper.h"
 #include "center/service/figures/queue_failures.h"
 #include "center/service/figures/queue_progress.h"
+#include "center/service/figures/type_keeper.h"
 
 namespace baton::center {
 
@@ -31,10 +33,14 @@ class LedgerFigures {
     failures_.add(ledger_, effects, now);
     past_.add(effects, time_);
     progress_.add(effects, time_);
+    if (!effects.types.empty()) types_.add(effects, since_start(time_));
     freed_.add(ledger_.index(), effects.freed);
   }
   // Failures are counters of the leader's metrics, which must not report those of another leader.
-  void begin_term() { failures_ = {}; }
+  void begin_term() {
+    failures_ = {};
+    types_.begin_term();
+  }
 
   // Sets the fields of `view` that tell of failures and of its flow.
   void fill(QueueView& view, MonoTime now) const {
@@ -52,7 +58,12 @@ class LedgerFigures {
   }
   [[nodiscard]] FreedLog& freed() { return freed_; }
 
+  [[nodiscard]] TypeKeeper& types() { return types_; }
+  // Returns `now` as the time by which types() goes.
+  [[nodiscard]] Millis type_time(MonoTime now) const { return since_start(time_at(now)); }
+
  private:
+  static Millis since_start(MonoTime time) { return std::chrono::floor<Millis>(time - MonoTime()); }
   [[nodiscard]] MonoTime time_at(MonoTime now) const { return time_ + (now - applied_at_); }
 
   const Ledger& ledger_;
@@ -63,6 +74,7 @@ class LedgerFigures {
   QueueFailures failures_;
   PastKeeper past_{ledger_};
   QueueProgress progress_{ledger_, time_};
+  TypeKeeper types_{ledger_};
   FreedLog freed_{ledger_.index()};
 };
 

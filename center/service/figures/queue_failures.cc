@@ -1,18 +1,25 @@
 #include "center/service/figures/queue_failures.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "common/base/limits.h"
 #include "common/base/text/utf8.h"
 
 namespace baton::center {
+namespace {
+
+// A suspend saves first. Only its own transition tells whether the step has failed.
+bool is_part_of_suspend(const Effects& effects, std::size_t save) {
+  const auto& all = effects.transitions;
+  return save + 1 < all.size() && all[save + 1].cause == Cause::kSuspended &&
+         all[save + 1].token == all[save].token;
+}
+
+}  // namespace
 
 void QueueFailures::add(const Ledger& ledger, const Effects& effects, MonoTime now) {
-  for (const QueueId queue : effects.stepped) {
-    Counts& counts = queues_[queue];
-    ++counts.steps;
-    counts.in_a_row = 0;
-  }
+  for (const QueueId queue : effects.stepped) ++queues_[queue].steps;
   if (queues_.empty() && effects.failures.empty()) return;
   auto failure = effects.failures.begin();
   QueueId acked;  // Saves a lookup for each further ack of a run.
@@ -31,6 +38,11 @@ void QueueFailures::add(const Ledger& ledger, const Effects& effects, MonoTime n
                step.queue != acked) {
       acked = step.queue;
       if (const auto found = queues_.find(acked); found != queues_.end())
+        found->second.in_a_row = 0;
+    } else if (step.cause == Cause::kSaved && !is_part_of_suspend(effects, i)) {
+      const auto found = queues_.find(step.queue);
+      if (found != queues_.end() && found->second.in_a_row > 0 &&
+          std::ranges::contains(effects.stepped, step.queue))
         found->second.in_a_row = 0;
     }
   }

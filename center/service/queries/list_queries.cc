@@ -17,8 +17,6 @@
 namespace baton::center {
 namespace {
 
-// A page of this size fits in any manager's frames to its clients, whatever its --payload-max.
-constexpr std::size_t kTaskPageBytesMax = frame_bytes_max_of(0) - kFrameMetadataBytesMax;
 constexpr int kChosenTasksMax = 1000;
 
 Result<TaskPage> find_tasks(const Ledger& ledger, const v1::TaskList& query, const Caller& caller) {
@@ -63,6 +61,10 @@ QueuePage find_queues(const Ledger& ledger, const v1::QueueList& query, const Ca
 // Leaves out what is of other queues.
 void narrow_to_sight(ConsumerInfo& consumer, const Caller& caller) {
   std::erase_if(consumer.queues, [&](const std::string& queue) { return !caller.sees(queue); });
+  if (consumer.profile) {
+    std::erase_if(consumer.profile->queues,
+                  [&](const client::ServedQueue& queue) { return !caller.sees(queue.name); });
+  }
   if (std::erase_if(consumer.held, [&](const auto& held) { return !caller.sees(held.queue); }) > 0)
     consumer.claims = static_cast<std::uint32_t>(consumer.held.size());
 }
@@ -132,7 +134,7 @@ void ListQueries::list_tasks(const v1::TaskList& query, const Caller& caller,
                 answer.mutable_tasks()->add_task());
   }
   answer.mutable_tasks()->set_next(page.next);
-  if (answer.ByteSizeLong() <= kTaskPageBytesMax || page.tasks.size() < 2) return;
+  if (answer.ByteSizeLong() <= kPageBytesForClients || page.tasks.size() < 2) return;
   if (query.task_size() > 0) {
     answer.clear_tasks();
     return set_status({ErrorCode::kTooLarge, "these tasks do not fit into one answer"}, &answer);
@@ -164,11 +166,22 @@ void ListQueries::list_consumers(const v1::ConsumerList& query, const Caller& ca
           ? ledger().list_agents(query.name(), query.cursor(), limit, caller.sight())
           : ledger().list_consumers(query.cursor(), limit, caller.sight());
   if (!page.ok()) return set_status(page.status(), &answer);
+  v1::ConsumerPage& shown = *answer.mutable_consumers();
+  shown.set_next(page.value().next);
+  std::size_t bytes = 0;
   for (ConsumerInfo consumer : page.value().consumers) {
+    if (!consumer.agent)
+      consumer.profile =
+          profiles_.find(ledger().user_of(consumer.session), consumer.name, loop_.now());
     if (!caller.sees_all()) narrow_to_sight(consumer, caller);
-    baton::to_wire(consumer, answer.mutable_consumers()->add_consumer());
+    v1::ConsumerInfo* row = shown.add_consumer();
+    baton::to_wire(consumer, row);
+    // The ledger has limited the page without knowing of the profiles.
+    bytes += row->ByteSizeLong();
+    if (bytes <= kPageBytesForClients || query.agents_only()) continue;
+    shown.mutable_consumer()->RemoveLast();
+    return shown.set_next(to_string(consumer.session));
   }
-  answer.mutable_consumers()->set_next(page.value().next);
 }
 
 void ListQueries::show_agent(const std::string& name, v1::Answer& answer) const {

@@ -10,6 +10,7 @@
 #include "center/service/ledger_host.h"
 #include "center/service/manager_connections.h"
 #include "center/service/time/manager_liveness.h"
+#include "center/service/workers/worker_profiles.h"
 #include "common/access/gate.h"
 #include "common/base/loop.h"
 
@@ -19,12 +20,14 @@ class ListQueries {
  public:
   // The referenced objects must outlive this one.
   ListQueries(const Loop& loop, const LedgerHost& host, const ManagerLiveness& liveness,
-              const ManagerConnections& connections, const Centers& centers)
+              const ManagerConnections& connections, const Centers& centers,
+              const WorkerProfiles& profiles)
       : loop_(loop),
         host_(host),
         liveness_(liveness),
         connections_(connections),
-        centers_(centers) {}
+        centers_(centers),
+        profiles_(profiles) {}
 
   // Any other kind of query gets invalid_argument. Lists have only what the caller may see.
   void fill(const v1::Query& query, const Caller& caller, v1::Answer& answer) const;
@@ -49,6 +52,7 @@ class ListQueries {
   const ManagerLiveness& liveness_;
   const ManagerConnections& connections_;
   const Centers& centers_;
+  const WorkerProfiles& profiles_;
 };
 
 }  // namespace baton::center

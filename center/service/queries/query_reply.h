@@ -8,6 +8,7 @@
 
 #include "center/core/effects.h"
 #include "common/base/ids.h"
+#include "common/base/limits.h"
 #include "common/base/status.h"
 #include "common/net/reply.h"
 
@@ -16,6 +17,8 @@ namespace baton::center {
 // The largest frame between a manager and the center. It carries many commands but no payloads.
 inline constexpr std::size_t kChannelFrameBytesMax = std::size_t{4} << 20;
 inline constexpr std::size_t kListRowsMax = 1000;
+// A page of this size fits in any manager's frames to its clients, whatever its --payload-max.
+inline constexpr std::size_t kPageBytesForClients = frame_bytes_max_of(0) - kFrameMetadataBytesMax;
 
 class QueryReply {
  public:

@@ -7,8 +7,11 @@
 
 #include "center/service/queries/declared_queues.h"
 #include "center/service/queries/manager_queries.h"
+#include "center/service/workers/type_list.h"
 #include "center/storage/command_codec.h"
 #include "common/base/generations.h"
+#include "common/base/limits.h"
+#include "common/base/wire/wire_application.h"
 #include "common/base/wire/wire_status.h"
 #include "common/compat/needs.h"
 
@@ -48,6 +51,7 @@ bool needs_fresh_view(const v1::Query& query) {
     case v1::Query::kQueueList:
       return query.queue_list().cursor().empty();
     case v1::Query::kQueueShow:
+    case v1::Query::kTypeList:
     case v1::Query::kQueuePurge:
     case v1::Query::kQueueRemove:
     case v1::Query::kCenterStatus:
@@ -125,6 +129,7 @@ void QueryService::on_query(Incarnation asker, const v1::ChannelQuery& query, Qu
       query.timeout_ms() == 0 ? kTimeoutDefault : std::min(Millis(query.timeout_ms()), kTimeoutMax);
   const MonoTime now = loop_.now();
   Caller caller = access_.named(query.user());
+  if (asked.has_worker_announce()) return announce(asked.worker_announce(), caller, reply);
   if (const std::optional<TaskId> task = queried_task(asked)) {
     const Permit permit =
         query.link() == v1::LINK_NONE ? permit_for(asked) : permit_for(query.link());
@@ -166,6 +171,8 @@ void QueryService::read_or_change(const v1::Query& query, QueryReply reply, cons
   const v1::Command& change = requested.value();
   if (query.has_shard_list()) {
     shards_.list(query.shard_list(), *answer.mutable_answer()->mutable_shards());
+  } else if (query.has_type_list()) {
+    show_types(query.type_list(), caller, answer);
   } else if (change.kind_case() == v1::Command::KIND_NOT_SET) {
     lists_.fill(query, caller, *answer.mutable_answer());
     shards_.amend(*answer.mutable_answer());
@@ -251,6 +258,29 @@ void QueryService::change_centers(const v1::Query& query, MonoTime deadline, Que
     show.mutable_center_list();
     read_or_change(show, reply);
   });
+}
+
+void QueryService::announce(const v1::WorkerAnnounce& query, const Caller& caller,
+                            QueryReply reply) {
+  std::optional<client::WorkerProfile> profile;
+  if (query.has_profile()) profile = from_wire<client::WorkerProfile>(query.profile());
+  v1::ChannelAnswer answer = client_answer_at(host_.ledger().index());
+  set_client_status(profiles_.announce(caller, query.name(), std::move(profile), loop_.now()),
+                    answer);
+  reply(answer);
+}
+
+void QueryService::show_types(const v1::TypeList& query, const Caller& caller,
+                              v1::ChannelAnswer& answer) {
+  const Status valid = query.queue().empty() ? Status() : validate_queue_name(query.queue());
+  if (!valid.ok()) return set_client_status(valid, answer);
+  const MonoTime now = loop_.now();
+  const TypeCoverage coverage(host_.ledger(), profiles_, now);
+  client::TypePage page =
+      list_types(host_.ledger(), host_.types(), coverage, from_wire<client::TypeFilter>(query),
+                 caller.sight(), host_.figures().type_time(now));
+  page.end = loop_.wall_now();
+  baton::to_wire(page, answer.mutable_answer()->mutable_types());
 }
 
 void QueryService::finalize(QueryReply reply) {

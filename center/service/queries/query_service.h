@@ -22,6 +22,7 @@
 #include "center/service/queries/task_queries.h"
 #include "center/service/shards/shard_service.h"
 #include "center/service/time/calendar.h"
+#include "center/service/workers/worker_profiles.h"
 
 namespace baton::center {
 
@@ -36,7 +37,8 @@ class QueryService {
   QueryService(Loop& loop, Logger& logger, LedgerHost& host, EntryProposer& proposer,
                ChangeOrder& order, Finalizer& finalizer, Centers& centers,
                const ShardService& shards, Gate& access, const Calendar& calendar,
-               ClusterRoom& room, ListQueries lists, FreshView::Ask ask, ScheduleQueries schedules)
+               ClusterRoom& room, WorkerProfiles& profiles, ListQueries lists, FreshView::Ask ask,
+               ScheduleQueries schedules)
       : loop_(loop),
         host_(host),
         proposer_(proposer),
@@ -47,6 +49,7 @@ class QueryService {
         access_(access),
         calendar_(calendar),
         room_(room),
+        profiles_(profiles),
         lists_(std::move(lists)),
         tasks_(loop, host, access),
         death_notices_(loop, logger, host, proposer),
@@ -82,6 +85,8 @@ class QueryService {
   void recover_shard(const v1::Query& query, QueryReply reply);
   void foresee_removal(const std::string& name, MonoTime deadline, QueryReply reply);
   void count_loss(const std::shared_ptr<LossCount>& count, MonoTime until, QueryReply reply);
+  void announce(const v1::WorkerAnnounce& query, const Caller& caller, QueryReply reply);
+  void show_types(const v1::TypeList& query, const Caller& caller, v1::ChannelAnswer& answer);
   void finalize(QueryReply reply);
   void show_status(QueryReply reply);
 
@@ -95,6 +100,7 @@ class QueryService {
   Gate& access_;
   const Calendar& calendar_;
   ClusterRoom& room_;
+  WorkerProfiles& profiles_;
   const ListQueries lists_;
   TaskQueries tasks_;
   DeathNotices death_notices_;
