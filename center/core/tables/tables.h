@@ -32,6 +32,7 @@
 #include "center/core/tables/row_table.h"
 #include "center/core/tables/session_table.h"
 #include "center/core/tables/signal_table.h"
+#include "center/core/tables/slot_table.h"
 #include "center/core/tables/task_index.h"
 #include "center/core/tables/title_table.h"
 #include "center/core/tables/workflow_table.h"
@@ -132,7 +133,7 @@ struct Reason {
   std::string text;
   std::string fingerprint;  // of the nack that gave the text; since Rules::k8
 
-  [[nodiscard]] std::size_t bytes() const { return text.size() + fingerprint.size(); }
+  [[nodiscard]] std::size_t bytes() const { return heap_bytes(text) + heap_bytes(fingerprint); }
 };
 
 // A task's parent, the task it is a copy of, and its replacement. Outlives the task's options.

@@ -117,7 +117,7 @@ TEST_CASE("the tasks of an application stay within their bytes") {
     CHECK(ledger.outcome_totals().created == tasks + tasks / 4);
     CHECK(application.feed().auditor().violations() == 0);
     CHECK(allocated <= kind.bytes_max);
-    CHECK(counted >= allocated / 2);  // The auditor and the reasons take the rest.
+    CHECK(counted >= allocated / 2);  // The auditor takes most of the rest.
   }
 }
 
