@@ -175,7 +175,7 @@ Verdict execute(Work& work, std::uint32_t session, const Operation& operation) {
     const std::uint32_t holder = work.tables.rows[found.row].session;
     if (holder != session && sessions[holder].is_foreign_to(sessions[session].user))
       return Verdict::kForeign;
-    see_session(work, holder);  // keeps the holder's session alive
+    if (holder != session) see_session(work, holder);  // keeps the holder's session alive
     return execute_on_claim(work, found.row, operation);
   }
   // No token was ever issued for this task, so the bearer's caller has probably mistyped the id.
@@ -226,9 +226,10 @@ void apply_one(Work& work, std::uint32_t slot, const Operation& operation,
     if (is_final(verdict)) session.outcomes.add(operation.seq, verdict);
     if (verdict == Verdict::kOk) anticipate_credit(work, slot, operation);
   }
-  outcome.outcomes.push_back(to_outcome(operation.seq, verdict));
-  if (verdict == Verdict::kOk && operation.saves_piece())
-    outcome.outcomes.back().news = work.tables.workflows[operation.task].news;
+  if (verdict != Verdict::kOk)
+    return outcome.outcomes.push_back(to_outcome(operation.seq, verdict));
+  OperationOutcome& ok = outcome.outcomes.emplace_back(operation.seq);
+  if (operation.saves_piece()) ok.news = work.tables.workflows[operation.task].news;
 }
 
 }  // namespace
