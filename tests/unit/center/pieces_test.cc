@@ -80,6 +80,7 @@ TEST_CASE_METHOD(PiecesWorld, "a late save is ignored, even if it fits no longer
 }
 
 TEST_CASE_METHOD(PiecesWorld, "a piece is kept until a save drops it or its task is forgotten") {
+  REQUIRE(set({.keep_payload_bytes = 0}).ok());
   const Grant first = run();
   const Lsn stays = piece(first, 0, 10);
   const Lsn goes = piece(first, 1, 11);
