@@ -179,6 +179,23 @@ TEST_CASE("the grace of a renewal has the bytes of version 8, and means nothing 
   check_reads_as(bytes, wire, Rules::k7);
 }
 
+TEST_CASE("a fingerprint has the bytes of version 8, and means nothing in version 7") {
+  v1::LedgerEntry wire = entry_in_words("ledger_entry_v8_failures");
+  check_reads_as(golden("ledger_entry_v8_failures", encode_entry(wire, Rules::k8)), wire,
+                 Rules::k8);
+  wire.mutable_batch()->RemoveLast();
+  std::string bytes = encode_entry(wire, Rules::k8);
+  bytes[0] = 7;
+  auto& nack =
+      *wire.mutable_batch(0)->mutable_command(0)->mutable_operations()->mutable_operation(0);
+  nack.clear_fingerprint();
+  check_reads_as(bytes, wire, Rules::k7);
+  nack.set_fingerprint(std::string(200, 'f'));
+  CHECK(decode_entry(Lsn(9), encode_entry(wire, Rules::k8)).ok());
+  nack.set_fingerprint(std::string(201, 'f'));
+  CHECK_FALSE(decode_entry(Lsn(9), encode_entry(wire, Rules::k8)).ok());
+}
+
 TEST_CASE("entries of the versions 2 to 4 are refused by name") {
   const int version = GENERATE(2, 3, 4);
   std::string bytes = from_hex_lines(read("ledger_entry_v1.hex"));

@@ -228,6 +228,21 @@ TEST_CASE("finished_max, the reach of results and spared tasks have the bytes of
   CHECK(effects.transitions.at(0).first == holder);
 }
 
+TEST_CASE("fingerprints and kept payloads have the bytes of version 9") {
+  test::FlowWorld world;
+  const Grant done = world.run();
+  world.ack(done, 8);
+  const Grant dead = world.run();
+  world.try_to(OperationKind::kNack, dead,
+               {.reason = "no row 7", .dead = true, .fingerprint = "KeyError"}, 0);
+
+  const Ledger ledger = golden_ledger("ledger_snapshot_v9_failures.hex", world.ledger());
+  CHECK(ledger.find_queue("q").value().settings.keep_payload_bytes == 4096);
+  CHECK(ledger.find(done.task).value().payload_kept);
+  CHECK(ledger.find(dead.task).value().reason == "no row 7");
+  CHECK(ledger.find(dead.task).value().fingerprint == "KeyError");
+}
+
 TEST_CASE("pieces, inboxes and waits for news have the bytes of version 9") {
   test::FlowWorld world;
   const Grant first = world.run();

@@ -315,6 +315,11 @@ Complaint same_task(const TaskView& view, TaskId id, const OracleTask& task,
   if (!task.reason && view.reason.empty()) return complain("no reason is told");
   if (task.reason && task.state != TaskState::kQuarantined)
     BATON_SAME("reason", view.reason, *task.reason);
+  BATON_SAME("fingerprint", view.fingerprint,
+             view.reason == task.fingerprinted_reason ? task.fingerprint : std::string());
+  const bool has_stamp = view.state == TaskState::kDead && task.died_since_8;
+  BATON_SAME("has a death stamp", view.death_stamp != 0, has_stamp);
+  BATON_SAME("dead for", view.dead_for.count(), has_stamp ? expected.led - task.died_at : 0);
   if (task.state == TaskState::kClaimed) {
     BATON_SAME("token", view.token, task.token);
     BATON_SAME("session", static_cast<const Uuid&>(view.session),

@@ -173,6 +173,9 @@ void Generator::add_wishes(Operation& op) {
   if (chance(30)) op.delay = Millis(random_.below(5'000));
   op.dead = chance(15);
   if (chance(50)) op.reason = "r" + std::to_string(random_.below(10));
+  if (!oracle_.since(Rules::k8) || op.seq.value() % 2 == 0) return;
+  op.fingerprint = "f" + std::to_string(op.seq.value() % 5);
+  if (!op.reason.empty()) op.reason += " with a fingerprint";
 }
 
 // ---- queues ----
@@ -245,6 +248,7 @@ Command Generator::set_retention() {
   SetQueue c{any_queue(), {}};
   c.change.discard_dead_after = Millis(any<int>({0, 1, 1, 2'000, 30'000}));
   if (chance(40)) c.change.keep = KeepFinished::kAll;
+  if (chance(40)) c.change.keep_payload_bytes = any<std::uint64_t>({0, 30, 70});
   if (chance(40)) c.change.max_attempts = 1;
   if (chance(40)) c.change.on_dead = static_cast<OnDead>(random_.below(2));
   return c;

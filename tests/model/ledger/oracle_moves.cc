@@ -77,6 +77,7 @@ void Oracle::end(TaskId id, TaskState to, Cause cause, Token token, SessionId se
   move(id, to, cause, token, session);
   told_end(id, from, to);
   if (to == TaskState::kDead && since(Rules::k8)) task.died_at = led;
+  if (to == TaskState::kDead) task.died_since_8 = since(Rules::k8);
   task.is_untold = to == TaskState::kDead && since(Rules::k8);
   if (to == TaskState::kDead) return;
   if (const std::string& key = task.options.fair_key; !key.empty()) {
@@ -112,7 +113,9 @@ void Oracle::remember(TaskId id, Cause cause) {
   if (since(Rules::k5)) task.kept_parent = task.options.parent;
   const std::uint64_t room = queue.settings.keep_bytes;
   const bool has_room = room == 0 || task.bytes + finished_bytes(task) <= room;
-  task.keeps_payload = keep == KeepFinished::kAll || (since(Rules::k6) && on_request && has_room);
+  const std::uint64_t small = task.queue_keeps ? queue.settings.keep_payload_bytes : 0;
+  const bool is_useful = (since(Rules::k6) && on_request) || (small > 0 && task.bytes <= small);
+  task.keeps_payload = keep == KeepFinished::kAll || (is_useful && has_room);
   if (!task.kept_for_parent) hand_to_queue(id);
 }
 

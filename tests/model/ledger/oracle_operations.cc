@@ -101,6 +101,10 @@ OperationOutcome Oracle::execute(const SessionId& session, const Operation& op) 
 OperationOutcome Oracle::execute_claim(OracleTask& task, TaskId id, const Operation& op) {
   sessions[task.session].seen = now;
   if (end_as_workflow(id, op)) return outcome_of(op, ErrorCode::kOk);
+  if (op.kind == OperationKind::kNack && !op.reason.empty()) {
+    task.fingerprint = since(Rules::k8) ? op.fingerprint : "";
+    task.fingerprinted_reason = op.reason;
+  }
   const bool may_hold =
       op.kind == OperationKind::kRelease || (op.kind == OperationKind::kNack && since(Rules::k7));
   if (may_hold && op.cut_off && queue_of(task).settings.on_uncertain == OnUncertain::kHold &&

@@ -45,6 +45,7 @@ QueueSettings Oracle::first_settings(const std::string& queue) const {
   QueueSettings settings;
   if (queue == "default" && since(Rules::k5)) settings.keep = KeepFinished::kAll;
   settings.keep_unfinished_keys = began_at_8_;
+  settings.keep_payload_bytes = began_at_8_ ? 4096 : 0;
   return settings;
 }
 

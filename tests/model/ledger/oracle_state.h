@@ -65,6 +65,10 @@ struct OracleTask {
   bool backs_off = false;                  // delayed by a nack, not by its not_before
   bool redriven = false;                   // if so, not_before does not apply
   std::optional<std::string> reason = "";  // nullopt if the ledger chooses the text
+  // The fingerprint of the last nack with a reason, and that reason. The generator gives such a reason
+  // to nothing else, so the fingerprint holds for as long as the task shows it.
+  std::string fingerprint;
+  std::string fingerprinted_reason;
 
   std::optional<std::string> order_key;  // empty for the implicit key of an ordered queue
   std::map<TaskId, Bond> after;
@@ -108,6 +112,7 @@ struct OracleTask {
   bool kept_apart = false;   // It does not count towards keep_count.
   bool is_untold = false;    // It is dead, and no worker knows that.
   std::int64_t died_at = 0;  // in Oracle::led; 0 if it died below level 8
+  bool died_since_8 = false;
 
   std::vector<Piece> pieces;
   std::vector<Piece> dropped_pieces;

@@ -6,11 +6,14 @@ baton_add_test(NAME ledger_test KIND unit
     bearers_test.cc
     catalog_test.cc
     checkpoint_absence_test.cc
+    chosen_test.cc
     containers_test.cc
     death_notices_test.cc
+    failures_test.cc
     family_test.cc
     grants_test.cc
     inbox_test.cc
+    kept_payloads_test.cc
     keys_test.cc
     large_jobs_test.cc
     explain_test.cc
