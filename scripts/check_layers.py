@@ -50,7 +50,7 @@ LAYERS = {
     "manager/core":    (("common/base",), ()),
     "manager/storage": (("common/base", "common/storage"), ()),
     "manager/service": (("manager/core", "manager/storage", "common/base", "common/compat", "common/raft", "common/storage", "common/net",
-                         "common/access", "proto"), JSON),
+                         "common/access", "gateway/amqp/wire", "proto"), JSON),
     "backup":          (("center/storage", "manager/storage", "common/base", "common/compat", "common/storage", "common/net", "proto"),
                         OPENSSL),
     "backup/restore":  (("backup", "center/core", "center/storage", "manager/storage", "common/base", "common/compat", "common/storage",

@@ -75,10 +75,16 @@ if(TARGET baton::manager_storage)
     wire.cc
     exchange_service.cc
     scheduled_runs.cc
+    search/search_cursor.cc
+    search/search_page.cc
+    search/search_router.cc
+    search/search_service.cc
+    search/shard_searcher.cc
+    search/task_matcher.cc
     signal_check.cc)
   add_library(baton::manager_service ALIAS baton_manager_service)
   target_link_libraries(baton_manager_service
     PUBLIC baton::access baton::manager_core baton::manager_storage baton::net baton::raft baton::storage baton::proto baton::base
-    PRIVATE nlohmann_json::nlohmann_json baton::warnings)
+    PRIVATE baton::amqp_wire nlohmann_json::nlohmann_json baton::warnings)
   baton_inline_less(baton_manager_service)
 endif()

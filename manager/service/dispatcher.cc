@@ -21,6 +21,7 @@
 #include "manager/service/peers/peer_service.h"
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
+#include "manager/service/search/shard_searcher.h"
 #include "manager/service/topics/topic_service.h"
 #include "manager/service/wire.h"
 
@@ -171,6 +172,11 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
       v1::BackupRequest request;
       BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, request));
       return services_.backups.on_forwarded(request, {server_, connection.id(), frame.request_id});
+    }
+    case v1::PEER_SEARCH: {
+      v1::PeerSearch search;
+      BATON_RETURN_IF_ERROR(parse_metadata(frame.metadata, search));
+      return services_.searcher.on_search(search, {server_, connection.id(), frame.request_id});
     }
     case v1::PEER_BEAT: {
       v1::PeerBeat beat;

@@ -29,6 +29,7 @@ class PeerService;
 class ProduceService;
 class QueryService;
 class SessionService;
+class ShardSearcher;
 class TopicService;
 class UserService;
 
@@ -53,6 +54,7 @@ class Dispatcher final : private ServerHandler {
     Copies& shard_copies;
     TopicService& topics;
     BackupService& backups;
+    ShardSearcher& searcher;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
     std::function<bool()> awaits_leader;  // See HeldRequests.
   };

@@ -191,6 +191,7 @@ void ManagerNode::drain_step() {
     parts_->peer_links.stop();
     parts_->topic_router.stop();
     parts_->backups.channels().stop();
+    parts_->searches.channels().stop();
     drained_();
   }));
 }

@@ -103,7 +103,10 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
               frame_bytes_max_of(options.payload_bytes_max), [this] { sessions.changed(); }),
       sessions(context, dispatcher.server(), logs, link, relay, results, courier, disk,
                [this] { return offer_shard(); }),
-      queries(context, logs, link, records, members),
+      searcher(context, logs),
+      searches(context, transport, logs, link, members, searcher),
+      queries(context, logs, link, records, members,
+              std::bind_front(&SearchService::list, &searches)),
       acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),
       events(link),
       collector(context, logs, link, results,
@@ -204,9 +207,9 @@ Dispatcher::Services ManagerParts::services() {
     return !registrar.registered() && !draining &&
            (link.expects_leader() || forwarder.changes_shard());
   };
-  return {gate,         callers, forwarder, links,   users,        exchanges, produce,
-          sessions,     courier, acts,      queries, events,       peers,     duties,
-          shard_copies, topics,  backups,   greet,   awaits_leader};
+  return {gate,         callers, forwarder, links,    users,  exchanges,    produce,
+          sessions,     courier, acts,      queries,  events, peers,        duties,
+          shard_copies, topics,  backups,   searcher, greet,  awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -321,6 +324,7 @@ void ManagerParts::on_members() {
   peer_links.update();
   topic_router.on_members();
   backups.channels().on_members();
+  searches.channels().on_members();
   shard_copies.reconcile();
   if (!registrar.registered()) return;
   registrar.log_replacement(members.place_of(registrar.replaced()).closing());

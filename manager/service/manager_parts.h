@@ -3,6 +3,7 @@
 //   Dispatcher ─► ProduceService ─► ShardLogs ─► CreatedSender ─┐
 //              ─► SessionService ─► SessionRelay ───────────────┤
 //              ─► QueryService, ActService, EventRelay ─────────┼─► CenterLink ─► center
+//              ─► SearchService ─► ShardSearcher, or a peer's ──┤
 //              ─► PeerService ─► ShardLogs                      │
 //              ─► Copies ─► ShardLogs, and other managers ──────┤
 //              ─► TopicService ─► HeldTopics, or a peer's ──────┤
@@ -46,6 +47,8 @@
 #include "manager/service/produce/task_copies.h"
 #include "manager/service/query_service.h"
 #include "manager/service/scheduled_runs.h"
+#include "manager/service/search/search_service.h"
+#include "manager/service/search/shard_searcher.h"
 #include "manager/service/service_context.h"
 #include "manager/service/shard_logs.h"
 #include "manager/service/shards/damage_reports.h"
@@ -106,6 +109,8 @@ struct ManagerParts {
   Forwarder forwarder;
   Courier courier;
   SessionService sessions;
+  ShardSearcher searcher;
+  SearchService searches;
   QueryService queries;
   ActService acts;
   EventRelay events;

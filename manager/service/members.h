@@ -79,6 +79,13 @@ class Members {
     const auto found = shards_.find(shard);
     return found == shards_.end() ? nullptr : &found->second;
   }
+  // Returns all shards that the center has listed, in order.
+  [[nodiscard]] std::vector<ShardId> shards() const {
+    std::set<ShardId> shards;
+    for (const auto& [shard, place] : shards_) shards.insert(shard);
+    for (const auto& [shard, place] : places_) shards.insert(shard);
+    return {shards.begin(), shards.end()};
+  }
   // Returns the shards that the center expects this manager to serve.
   [[nodiscard]] std::set<ShardId> served_by(const std::string& name) const {
     std::set<ShardId> shards;

@@ -70,7 +70,8 @@ Status check_queue_list(const v1::QueueList& list) {
 
 Status check_list(const v1::TaskList& list) {
   if (std::cmp_greater(list.task_size(), kPageMax)) return invalid("task has more than 1,000 ids");
-  const bool all_queues = (list.newest_first() || list.task_size() > 0) && list.queue().empty();
+  const bool newest_first = list.newest_first() || list.where_size() > 0;
+  const bool all_queues = (newest_first || list.task_size() > 0) && list.queue().empty();
   if (!all_queues) BATON_RETURN_IF_ERROR(validate_queue_name(list.queue()));
   if (!std::all_of(list.states().begin(), list.states().end(), v1::TaskState_IsValid))
     return invalid("states contains an unknown task state");
@@ -82,8 +83,8 @@ Status check_list(const v1::TaskList& list) {
   if (list.name_has().size() > kTaskTextBytesMax) return invalid("name_has is over 200 bytes");
   if (list.consumer().size() > kConsumerNameBytesMax) return invalid("consumer is over 200 bytes");
   if (list.priority() > kPriorityMax) return invalid("priority must be 1 to 10");
-  // The center checks the cursor of a newest-first list.
-  return list.newest_first() ? Status() : check_task_cursor(list.cursor());
+  // The center or the search checks the cursor of a newest-first list.
+  return newest_first ? Status() : check_task_cursor(list.cursor());
 }
 
 // Checks only the range of each value. Whether they fit together depends on the queue's other
@@ -115,8 +116,13 @@ void log_queue_change(Logger& logger, const v1::Query& query, const std::string&
 }  // namespace
 
 QueryService::QueryService(ServiceContext& context, ShardLogs& logs, CenterLink& link,
-                           RecordSource& records, const Members& members)
-    : context_(context), logs_(logs), link_(link), records_(records), members_(members) {}
+                           RecordSource& records, const Members& members, Search search)
+    : context_(context),
+      logs_(logs),
+      link_(link),
+      records_(records),
+      members_(members),
+      search_(std::move(search)) {}
 
 Status QueryService::on_query(const v1::Query& query, Reply<v1::Answer> reply) {
   auto question = std::make_shared<Question>();
@@ -242,6 +248,13 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   if (const Status known = link_.require_program(need_of_query(question->query)); !known.ok())
     return fail(*question, known);
+  auto done = [this, question](const Status& status, const v1::ChannelAnswer& answer) {
+    on_answer(question, status, answer);
+  };
+  if (const v1::TaskList& list = question->query.task_list(); list.where_size() > 0) {
+    limit_fetch(question);
+    return search_(list, context_.caller_of(question->reply.connection()), left, std::move(done));
+  }
   v1::ChannelQuery query;
   *query.mutable_query() = question->query;
   query.set_user(question->user);
@@ -251,9 +264,7 @@ void QueryService::ask(const QuestionPtr& question) {
   }
   query.mutable_query()->set_timeout_ms(
       static_cast<std::uint32_t>(std::chrono::duration_cast<Millis>(left).count()));
-  link_.query(query, left, [this, question](const Status& status, const v1::ChannelAnswer& answer) {
-    on_answer(question, status, answer);
-  });
+  link_.query(query, left, std::move(done));
 }
 
 void QueryService::on_answer(const QuestionPtr& question, const Status& status,

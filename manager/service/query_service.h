@@ -1,11 +1,12 @@
 // QueryService: serves QUERY requests of clients.
 //
 // It forwards each query to the center, retries for tasks that have not been reported to the ledger
-// yet, adds the location of payloads, and fetches results and payloads.
+// yet, adds the location of payloads, and fetches results and payloads. Searches go to search/ instead.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -27,8 +28,12 @@ class QueryService {
   // Keeps one client from using up the center's capacity for waiting queries.
   static constexpr std::size_t kOpenPerConnectionMax = 1024;
 
+  // Answers a list with `where` in place of the center. See SearchService::list().
+  using Search = std::function<void(const v1::TaskList&, const Caller&, Duration timeout,
+                                    CenterLink::AnswerDone)>;
+
   QueryService(ServiceContext& context, ShardLogs& logs, CenterLink& link, RecordSource& records,
-               const Members& members);
+               const Members& members, Search search);
 
   Status on_query(const v1::Query& query, Reply<v1::Answer> reply);
   // After this call, new queries and retries fail with unavailable.
@@ -73,6 +78,7 @@ class QueryService {
   CenterLink& link_;
   RecordSource& records_;
   const Members& members_;
+  const Search search_;
   bool draining_ = false;
   std::map<ConnectionId, std::size_t> open_;  // The number of unanswered questions.
 };

@@ -9,6 +9,7 @@ add_library(baton_manager_storage STATIC
   dedup_records.cc
   deleted_ranges.cc
   examine_shards.cc
+  log_slice.cc
   log_store.cc
   open_stretch.cc
   records/payload_keys.cc

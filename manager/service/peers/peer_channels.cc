@@ -31,6 +31,7 @@ RequestChannel* PeerChannels::to(const std::string& name) {
   events.on_open = [this, name](const v1::HelloOk& hello) {
     if (ClusterId(from_wire(hello.cluster())) != logs_.identity().cluster || hello.name() != name)
       return Status(ErrorCode::kConflict, "another manager answers there");
+    links_.at(name).features = PeerFeatures(hello);
     return links_.at(name).channel->channel().admit(name);
   };
   Link& link = links_[name];

@@ -5,8 +5,10 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
+#include "common/compat/needs.h"
 #include "common/net/request_channel.h"
 #include "manager/service/members.h"
 #include "manager/service/service_context.h"
@@ -28,6 +30,10 @@ class PeerChannels {
 
   // The channel may not be open. Returns null for an unknown manager, and after stop().
   RequestChannel* to(const std::string& name);
+  // REQUIRES: the channel to that manager is open.
+  [[nodiscard]] bool has_feature(const std::string& name, std::string_view feature) const {
+    return links_.at(name).features.has(feature);
+  }
   // Closes the connections to managers that have moved or left. Their requests get no answer.
   void on_members();
   void stop();
@@ -36,6 +42,7 @@ class PeerChannels {
   struct Link {
     Address address;
     std::unique_ptr<RequestChannel> channel;
+    PeerFeatures features{};
   };
 
   ServiceContext& context_;

@@ -63,6 +63,7 @@ class TaskBatch {
   [[nodiscard]] Offset first() const { return first_; }
   [[nodiscard]] Offset end() const { return end_; }
   [[nodiscard]] bool has(Offset offset) const { return offset >= first_ && offset < end_; }
+  [[nodiscard]] WallTime stored_at() const { return stored_at_; }
   [[nodiscard]] const std::vector<ResultPlace>& results() const { return results_; }
 
   // Returns not_found if the task is not in the batch, or data_loss if it is damaged.

@@ -167,7 +167,7 @@ TEST_CASE_METHOD(ServiceBench, "the query service limits open queries per connec
   const Members members;
   PeerLinks peers(context, transport, *logs, members, [] {});
   RecordSource records(context, *logs, peers);
-  QueryService service(context, *logs, link, records, members);
+  QueryService service(context, *logs, link, records, members, /*search=*/nullptr);
   v1::Query query;
   query.mutable_queue_show()->set_queue("mail");
   for (std::uint64_t id = 1; id <= QueryService::kOpenPerConnectionMax + 1; ++id) {
