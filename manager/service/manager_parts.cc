@@ -104,7 +104,7 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       sessions(context, dispatcher.server(), logs, link, relay, results, courier, disk,
                [this] { return offer_shard(); }),
       searcher(context, logs),
-      searches(context, transport, logs, link, members, searcher),
+      searches(context, transport, logs, link, members, duties, searcher),
       queries(context, logs, link, records, members,
               std::bind_front(&SearchService::list, &searches)),
       acts(context, logs, peer_links, link, [this] { return registrar.registered(); }),

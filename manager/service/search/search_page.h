@@ -37,6 +37,7 @@ class SearchPage : public std::enable_shared_from_this<SearchPage> {
              const Caller& caller, Duration timeout, CenterLink::AnswerDone done);
 
   void start();
+  void fail(const Status& status);
 
  private:
   struct Hit {
@@ -73,7 +74,6 @@ class SearchPage : public std::enable_shared_from_this<SearchPage> {
   void release(Lane& lane);
   void ask_ledger(const v1::TaskList& list, LedgerDone done);
   void finish();
-  void fail(const Status& status);
 
   ServiceContext& context_;
   CenterLink& link_;

@@ -8,6 +8,7 @@
 
 #include "proto/broker.pb.h"
 
+#include "manager/service/center/center_duties.h"
 #include "manager/service/center/center_link.h"
 #include "manager/service/members.h"
 #include "manager/service/search/search_router.h"
@@ -25,10 +26,12 @@ class SearchService {
 
   // The referenced objects must outlive this one.
   SearchService(ServiceContext& context, Transport& transport, const ShardLogs& logs,
-                CenterLink& link, const Members& members, ShardSearcher& searcher)
+                CenterLink& link, const Members& members, CenterDuties& duties,
+                ShardSearcher& searcher)
       : context_(context),
         link_(link),
         members_(members),
+        duties_(duties),
         router_(context, transport, logs, members, searcher) {}
 
   // Gives `done` what the center would answer to a list, perhaps inside this call. Fails with
@@ -44,6 +47,7 @@ class SearchService {
   ServiceContext& context_;
   CenterLink& link_;
   const Members& members_;
+  CenterDuties& duties_;
   SearchRouter router_;
   std::vector<std::weak_ptr<SearchPage>> pages_;  // Each is owned by what it waits for.
 };
