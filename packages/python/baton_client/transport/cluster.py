@@ -150,7 +150,9 @@ class Cluster:
                 raise await self._explain(waiter, manager, OutcomeUnknown(f"no answer from {manager}: {error}{why}"), error) from None
             raise
         pool.put(connection)
-        if status == 204 and (method == "DELETE" or path == "/workers/announce"):
+        if status == 204 and method == "DELETE":
+            return {}
+        if status < 300 and path == "/workers/announce":  # Its answer has no member, and so does not show that this is Baton.
             return {}
         if status in (200, 204) and _RAW.match(path):
             return {"bytes": bytes(data)}
