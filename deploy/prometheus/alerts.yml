@@ -137,6 +137,15 @@ groups:
           summary: "Queue {{ $labels.queue }} has waiting tasks, but no task finishes"
           description: "Run `baton queue show {{ $labels.queue }}` to see what the oldest task waits for, or why attempts fail."
           runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/queue-stuck.html'
+      - alert: BatonTypeUnserved
+        # A new leader reports 0 for up to 25 seconds, until it has heard every worker.
+        expr: max without (instance) (max_over_time(baton_type_unserved[1m])) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "No worker of queue {{ $labels.queue }} knows the function {{ $labels.type }}"
+          description: "Its tasks wait, and the packages give up on them after a day. Start a worker that has the function. `baton worker ls` shows what each worker knows."
+          runbook_url: '{{ or $externalLabels.manual_url "http://127.0.0.1:8080/docs" }}/runbooks/queue-stuck.html'
       - alert: BatonKeyWindowShrunk
         # An outbox gives every task a key, so for its queues 4% is enough: about an hour by default.
         expr: >

@@ -205,6 +205,8 @@ def test_promtool_accepts_metrics_and_rules_and_the_manual_names_each():
             await_ready(*cluster.daemons())
             cluster.baton("schedule", "set", "s", "-q", "q", "--cron", "@yearly")
             add_subscribed_topic(cluster)
+            door = cluster.managers[0].http
+            post(door, claimed(door, "mail", taskType="send") + "/complete", {})
             cluster.baton("backup", "create", cluster.folder / "backup")
             texts = [ask(daemon.http, "/metrics")[1] for daemon in cluster.daemons()] + [of_relay]
         for text in texts:
@@ -264,6 +266,16 @@ def test_the_dashboard_counts_work_once_when_the_lead_goes_there_and_back():
              stdin=json.dumps({"tests": [{"interval": "15s", "input_series": series, "promql_expr_test": checks}]}))
 
 
+def test_the_dashboard_names_a_host_that_is_down_without_any_center():
+    targets = {"a:8180": ("center", 0), "a:8080": ("manager", 0), "b:8180": ("center", 0), "b:8080": ("manager", 1),
+               "[::1]:8080": ("manager", 1)}
+    series = [{"series": f'up{{job="baton-{job}",instance="{instance}"}}', "values": str(up)} for instance, (job, up) in targets.items()]
+    query, = (query for query in dashboard_queries() if "by (host)" in query)
+    hosts = [{"labels": f'{{host="{host}"}}', "value": value} for host, value in (("a", 0), ("b", 0.5), ("[::1]", 1))]
+    test = {"interval": "15s", "input_series": series, "promql_expr_test": [{"expr": query, "eval_time": "0s", "exp_samples": hosts}]}
+    promtool("test", "rules", "/dev/stdin", stdin=json.dumps({"tests": [test]}))
+
+
 def numbers(prometheus: str, query: str) -> list[float]:
     """Returns the query's values, omitting NaN."""
     status, text = ask(prometheus, "/api/v1/query?" + urllib.parse.urlencode({"query": query}))
@@ -289,7 +301,7 @@ def test_every_query_of_the_dashboard_has_data_in_prometheus(cluster):
 
         def work_and_ask() -> bool:
             manager = cluster.managers[0].http
-            post(manager, claimed(manager, "mail") + "/complete", {})
+            post(manager, claimed(manager, "mail", taskType="send") + "/complete", {})
             without_data.difference_update([query for query in without_data if numbers(address, query)])
             return not without_data
 

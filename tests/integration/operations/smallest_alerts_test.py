@@ -87,6 +87,7 @@ CASES = [
     *lasting("BatonWriteDropped", "baton_dropped_writes", 0, 1, 0),
     *lasting("BatonTasksHeld", 'baton_tasks{state="held"}', 0, 1, 15),
     *lasting("BatonQueueStalled", 'baton_queue_stalled_seconds{queue="q"}', 0, 1, 2),
+    Case("BatonTypeUnserved", "ten minutes", {'baton_type_unserved{queue="q",type="t"}': "0x5 1x$ 0x5"}, 10, 8),
     *lasting("BatonKeyWindowShrunk", 'baton_queue_key_window_ratio{queue="q"}', 0.9, 0.89, 10),
     *lasting("BatonKeysUsedUp", "baton_idempotency_keys_used_up", 0, 1, 0),
     *lasting("BatonCatalogFilling", "baton_catalog_bytes", 48 * MIB, 48 * MIB + 1, 10),
