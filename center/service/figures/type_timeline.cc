@@ -7,7 +7,7 @@
 namespace baton::center {
 namespace {
 
-constexpr std::int64_t kExactBelow = 16;
+constexpr std::int64_t kExactBelow = 20;
 constexpr double kBucketsPerDoubling = 4;
 constexpr std::size_t kLastBucket = 127;
 

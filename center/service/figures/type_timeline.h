@@ -17,7 +17,7 @@
 
 namespace baton::center {
 
-// Counts durations: exactly below 16 ms, and above that in four buckets for each doubling, up to 50 days.
+// Counts durations: exactly below 20 ms, and above that in four buckets for each doubling, up to a month.
 class Durations {
  public:
   void add(Millis took);

@@ -57,6 +57,8 @@ class TypeChoice {
   // Has the keeper count the tasks of the chosen types, if it does not know their numbers.
   void count(TypeKeeper& keeper) const {
     std::vector<TypeName> names;
+    // A sweep forgets what is not wanted, and other callers need these.
+    for (const auto& [key, kept] : keeper.places().kept()) names.emplace_back(key);
     for (const Chosen& one : chosen) {
       if (one.name.first) names.push_back(one.name);
     }
