@@ -1,9 +1,10 @@
 """The figures of the types and the profiles of the workers, through REST and in the metrics."""
+import contextlib
 import json
 
 import pytest
 
-from tests.harness.rest import ask, await_metrics, await_ready, metrics, operate, post, submit
+from tests.harness.rest import ask, ask_on, await_metrics, await_ready, metrics, operate, post, submit
 
 ODD = 'say "hi"\\\n<b>'  # A type is a user's text.
 
@@ -80,3 +81,24 @@ def test_a_new_leader_has_the_same_figures_and_counts_its_metrics_from_zero(clus
         after = types(door)["send"]
     assert (after["total"], after["waiting"], after["lastFailure"]["reason"]) == (before["total"], 1, "no route")
     assert after["failingFor"] >= before["failingFor"]
+
+
+@pytest.mark.cluster(managers=1, tls=True)
+def test_a_user_sees_only_the_types_of_their_queues_and_replaces_no_profile_of_another(cluster):
+    rights = {"shop": "produce,consume:*", "ann": "look,consume:mail"}
+    secrets = {name: cluster.security.add_user(name, allow) for name, allow in rights.items()}
+
+    def ask_as(user, path, body=None):
+        with contextlib.closing(cluster.security.https(cluster.managers[0])) as connection:
+            status, text = ask_on(connection, "/api/v1" + path, body, Authorization=f"Bearer {secrets[user]}")
+        assert status < 300, text
+        return text
+
+    serves = [{"queue": "mail", "types": ["send"]}, {"queue": "payroll", "types": ["pay"]}]
+    ask_as("shop", "/workers/announce", {"worker": "w1", "host": "box", "serves": serves})
+    ask_as("ann", "/workers/announce", {"worker": "w1", "host": "laptop"})
+    ask_as("shop", "/tasks", [{"queue": one["queue"], "taskType": one["types"][0], "payload": "x"} for one in serves])
+    ask_as("shop", "/claims", {"queues": ["mail"], "worker": "w1", "wait": 30})
+    assert [(row["type"], row["workers"]) for row in json.loads(ask_as("ann", "/types"))["types"]] == [("send", 1)]
+    worker, = json.loads(ask_as("ann", "/workers"))["workers"]
+    assert (worker["host"], [one["queue"] for one in worker["serves"]]) == ("box", ["mail"])

@@ -10,7 +10,7 @@ baton_add_test(NAME center_service_test KIND unit
     entry_recorder_test.cc event_feed_test.cc event_past_test.cc event_reader_test.cc lists_test.cc manager_liveness_test.cc
     agent_queries_test.cc change_order_test.cc channel_service_test.cc feature_level_test.cc tick_proposer_test.cc
     calendar_test.cc catalog_writes_test.cc cluster_room_test.cc figures_test.cc freed_log_test.cc outage_clock_test.cc ready_times_test.cc restore_sim_test.cc
-    memory_watch_test.cc signals_test.cc
+    memory_watch_test.cc signals_test.cc types_test.cc
   LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_env baton::sim_world)
 baton_add_test(NAME center_replicas_test KIND unit
   SOURCES history_check_test.cc memory_gauge_test.cc peers_test.cc configuration_plan_test.cc shards_test.cc
