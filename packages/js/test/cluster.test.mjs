@@ -57,7 +57,7 @@ describe("with devCluster()", { concurrency: 4, timeout: 180_000 }, () => {
 
   it("the rest of the README runs, and idle connections let the process end", async () => {
     const source = transformSync(manual, { loader: "ts" }).code;
-    assert.match((await program(source, cluster.url)).stdout, /^1 \{ eur: 3 \}\n/);
+    assert.match((await program(source, cluster.url)).stdout, /^\d+ welcome mail delayed SCHEDULED\n1 \{ eur: 3 \}\n/);
   });
 
   it("a program can sync its schedules", async () => {
