@@ -94,7 +94,9 @@ bool WorkerProfiles::charge(const std::string& user, std::size_t bytes) {
 
 void WorkerProfiles::refund(const std::string& user, std::size_t bytes) {
   bytes_ -= bytes;
-  if ((bytes_of_user_[user] -= bytes) == 0) bytes_of_user_.erase(user);
+  std::size_t& own = bytes_of_user_[user];
+  own -= bytes;
+  if (own == 0) bytes_of_user_.erase(user);
 }
 
 void WorkerProfiles::drop_profile(Worker& worker) {
