@@ -61,6 +61,16 @@ if(TARGET baton::manager_storage)
     produce/task_copies.cc
     consume/tasks_frame.cc
     produce/produce_marked.cc
+    status/cluster_rules.cc
+    status/daemon_rules.cc
+    status/findings.cc
+    status/gathering.cc
+    status/report.cc
+    status/source_rules.cc
+    status/status_service.cc
+    status/topic_watch.cc
+    status/work_rules.cc
+    status/worker_rules.cc
     topics/entities.cc
     topics/feeder.cc
     topics/held_topics.cc

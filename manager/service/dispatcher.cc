@@ -22,6 +22,7 @@
 #include "manager/service/produce/produce_service.h"
 #include "manager/service/query_service.h"
 #include "manager/service/search/shard_searcher.h"
+#include "manager/service/status/status_service.h"
 #include "manager/service/topics/topic_service.h"
 #include "manager/service/wire.h"
 
@@ -193,6 +194,7 @@ Status Dispatcher::on_peer_frame(ServerConnection& connection, const Frame& fram
 Status Dispatcher::on_query(ConnectionId id, const Frame& frame) {
   v1::Query query;
   return serve<v1::Answer>(id, frame, query, [&](auto reply) {
+    if (query.has_status_show()) return services_.statuses.on_query(reply);
     if (query.has_exchange_list() || query.has_exchange_change() || query.has_exchange_import())
       return services_.exchanges.on_query(query, reply);
     return UserService::serves(query) ? services_.users.on_query(query, reply)

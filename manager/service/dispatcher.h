@@ -30,6 +30,7 @@ class ProduceService;
 class QueryService;
 class SessionService;
 class ShardSearcher;
+class StatusService;
 class TopicService;
 class UserService;
 
@@ -54,6 +55,7 @@ class Dispatcher final : private ServerHandler {
     Copies& shard_copies;
     TopicService& topics;
     BackupService& backups;
+    StatusService& statuses;
     ShardSearcher& searcher;
     std::function<Result<v1::HelloOk>(const v1::Hello&)> greet;
     std::function<bool()> awaits_leader;  // See HeldRequests.

@@ -122,7 +122,8 @@ ManagerParts::ManagerParts(ServiceContext& shared, Transport& transport, ShardLo
       topic_router(context, transport, logs, members, held_topics),
       topics(context, link, catalog, members, held_topics, topic_router),
       backups(context, transport, logs, link, members, shard_copies, disk),
-      scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }) {
+      scheduled_runs(context, link, produce, [this] { return takes_scheduled_runs(); }),
+      statuses(context, status_sources(link, topics, [this] { return own_facts(); })) {
   disk.set_sources([this] { return collector.use(); },
                    [this](const std::string& name) { return peers.disk_use(name); });
   storage_.set_zone(options.zone);
@@ -161,6 +162,13 @@ bool ManagerParts::takes_scheduled_runs() const {
   const bool has_schedules =
       first != catalog.entries().end() && first->first.starts_with(kScheduleItems);
   return has_schedules && registrar.registered() && !draining && may_append() && !disk.is_low();
+}
+
+warnings::OwnFacts ManagerParts::own_facts() const {
+  const bool passes_on = forwarder.has_targets() || forwarder.changes_shard();
+  const bool cannot_store = refuses_tasks() || disk.is_low() || !produce.check_memory().ok() ||
+                            (!link.is_open() && !may_append());
+  return {logs.identity().name, cannot_store && !passes_on, logs.dropped_writes()};
 }
 
 bool ManagerParts::offer_shard() {
@@ -207,9 +215,9 @@ Dispatcher::Services ManagerParts::services() {
     return !registrar.registered() && !draining &&
            (link.expects_leader() || forwarder.changes_shard());
   };
-  return {gate,         callers, forwarder, links,    users,  exchanges,    produce,
-          sessions,     courier, acts,      queries,  events, peers,        duties,
-          shard_copies, topics,  backups,   searcher, greet,  awaits_leader};
+  return {gate,         callers, forwarder, links,    users,    exchanges, produce,
+          sessions,     courier, acts,      queries,  events,   peers,     duties,
+          shard_copies, topics,  backups,   statuses, searcher, greet,     awaits_leader};
 }
 
 CenterLink::Events ManagerParts::link_events() {
@@ -361,6 +369,7 @@ CreatedSender::Events ManagerParts::sender_events() {
 }
 
 void ManagerParts::on_center_open() {
+  statuses.center_opened();
   if (const Status status = identity.on_center_reached(link.seen_host()); !status.ok()) {
     return fail(status);
   }

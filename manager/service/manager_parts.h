@@ -8,6 +8,7 @@
 //              ─► Copies ─► ShardLogs, and other managers ──────┤
 //              ─► TopicService ─► HeldTopics, or a peer's ──────┤
 //              ─► BackupService ─► ShardLogs, or a peer's ──────┤
+//              ─► StatusService ─► TopicService ────────────────┤
 //              ─► UserService, ExchangeService, LinkChecks ─────┤
 //   Registrar, CenterDuties, QueueRules, CatalogCopy, and more ─┘
 //
@@ -55,6 +56,7 @@
 #include "manager/service/shards/garbage_collector.h"
 #include "manager/service/shards/live_audit.h"
 #include "manager/service/shards/sealed_shards.h"
+#include "manager/service/status/status_service.h"
 #include "manager/service/topics/topic_service.h"
 
 namespace baton::manager {
@@ -122,6 +124,7 @@ struct ManagerParts {
   TopicService topics;
   BackupService backups;
   ScheduledRuns scheduled_runs;
+  StatusService statuses;
 
  private:
   Dispatcher::Services services();
@@ -135,6 +138,7 @@ struct ManagerParts {
   // Returns true if the active shard is a Raft group.
   [[nodiscard]] bool is_replicated() const;
   [[nodiscard]] bool takes_scheduled_runs() const;
+  [[nodiscard]] warnings::OwnFacts own_facts() const;
   void on_center_open();
   void on_level();
   void on_center_closed();

@@ -218,7 +218,7 @@ Status QueryService::check(const v1::Query& query) {
     case v1::Query::kExchangeList:  // ExchangeService serves these three.
     case v1::Query::kExchangeChange:
     case v1::Query::kExchangeImport:
-    case v1::Query::kStatusShow:
+    case v1::Query::kStatusShow:  // StatusService serves it.
     case v1::Query::WHAT_NOT_SET:
       break;
   }

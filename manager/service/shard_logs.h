@@ -110,6 +110,11 @@ class ShardLogs {
   void set_disk_floor(std::uint64_t bytes);
   [[nodiscard]] Status check_present() const { return data_dir_->check_present(disk()); }
   void keep_ballast(const DiskFacts& disk) { data_dir_->keep_ballast(disk); }
+  // The number of files in dropped/, or 0 if that cannot be read.
+  [[nodiscard]] std::size_t dropped_writes() const {
+    const auto files = store_->dropped().list();
+    return files.ok() ? files.value().size() : 0;
+  }
   [[nodiscard]] std::uint64_t ballast_bytes() const { return data_dir_->ballast_size(); }
   [[nodiscard]] DiskFacts disk() const { return store_->disk(); }
   [[nodiscard]] std::uint64_t stored_bytes(std::uint64_t enough) const {

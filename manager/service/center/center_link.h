@@ -6,6 +6,7 @@
 // the manager must exit, because that ledger does not describe this store.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -54,6 +55,7 @@ class CenterLink {
   // Returns true if there are several centers, and the last one was lost so recently that they may
   // still be electing the next.
   [[nodiscard]] bool expects_leader() const;
+  [[nodiscard]] std::size_t centers_known() const { return dialer_.named().size(); }
   // Takes the leader's list of the centers, and keeps it for the next start.
   void note_centers(const google::protobuf::RepeatedPtrField<std::string>& addresses);
   // Sets the address of the HTTP door, which every later HELLO tells the center.

@@ -211,6 +211,13 @@ void TopicService::on_written(const std::shared_ptr<Change>& change, const Statu
 
 // ---- descriptions ----
 
+void TopicService::list(const std::string& cursor, const Caller& caller, TopicDone done) {
+  if (held_.catalog().empty()) return done({});
+  v1::TopicRequest request;
+  request.mutable_list()->set_cursor(cursor);
+  describe(request, caller, std::move(done));
+}
+
 void TopicService::describe(const v1::TopicRequest& request, const Caller& caller, TopicDone done) {
   const auto all = std::make_shared<Description>(Description{std::move(done)});
   const Topics& topics = held_.catalog();

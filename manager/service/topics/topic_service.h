@@ -33,6 +33,8 @@ class TopicService {
   void on_request(v1::TopicRequest request, std::string_view payload, Reply<v1::TopicAnswer> reply);
   void on_forwarded(v1::TopicRequest request, std::string_view payload,
                     Reply<v1::TopicAnswer> reply);
+  // Describes a page of the topics that the caller may look at. It may call `done` inside the call.
+  void list(const std::string& cursor, const Caller& caller, TopicDone done);
   // Refuses new requests of clients.
   void drain() { draining_ = true; }
   // Returns true if no client waits for the outcome of a publish.

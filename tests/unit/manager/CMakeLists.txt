@@ -54,6 +54,9 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
       service/record_source_test.cc
       service/topic_writer_test.cc
     LIBRARIES baton::center_service baton::manager_service baton::sim_world baton::sim_env)
+  baton_add_test(NAME manager_status_test KIND unit
+    SOURCES service/status_rules_test.cc service/status_service_test.cc
+    LIBRARIES baton::manager_service baton::sim_world)
   baton_add_test(NAME disk_bound_test KIND sim
     SOURCES service/cluster_world.cc service/disk_bound_test.cc
     LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_world baton::sim_env)
