@@ -13,7 +13,7 @@ import { CurlLine } from "../parts/hints";
 import { Trouble } from "../parts/text";
 import { Picture } from "../picture/picture";
 import { toQueue, toTasks, toView } from "../route";
-import { lagOf, useWatchedTopics } from "../topics/watch";
+import { lagOf, useTopics } from "../topics/watch";
 import { words } from "../words";
 import { duration, number } from "../words/format";
 import { LatestEvents } from "./events";
@@ -173,22 +173,15 @@ export function Overview() {
   const managers = useManagers();
   const workers = useWorkers().data;
   const past = usePast();
-  const topics = useWatchedTopics();
+  const topics = useTopics();
   // Such a center counts no failures either, which must not pass for none.
   const older = past.error instanceof Refusal && past.error.problem.code === "unsupported_version";
   return (
     <>
       <h1 class="spoken">{views.overview}</h1>
       <Trouble error={error ?? (may("look") && managers.error)} />
-      <Figures queues={data?.queues} time={time} lag={lagOf(topics.data?.topics)} past={past.data} older={older} />
-      <Needs
-        queues={data?.queues}
-        managers={managers.data}
-        workers={workers}
-        topics={topics}
-        past={past.data}
-        older={older}
-      />
+      <Figures queues={data?.queues} time={time} lag={lagOf(topics.data)} past={past.data} older={older} />
+      <Needs />
       <ImportantFunctions />
       {past.data && isIdle(past.data) && mayOpen("new") && (
         <div class="empty">
@@ -198,7 +191,7 @@ export function Overview() {
       )}
       {workers?.next && <p class="muted">{queues.firstWorkers(workers.workers.length)}</p>}
       {may("look") && <Picture managers={managers.data} workers={workers} workerPlaces={6} />}
-      <BusiestQueues queues={data?.queues} time={time} topics={topics.data?.topics} />
+      <BusiestQueues queues={data?.queues} time={time} topics={topics.data} />
       <LatestEvents rows={8} />
     </>
   );

@@ -1,21 +1,16 @@
 // What needs attention, in German.
 import { counted, number } from "../format";
 import type { needs as english } from "./en";
+import type { Sentences } from "./sentences";
 
 const tasks = (n: number) => counted(n, "Aufgabe", "Aufgaben");
 const deadTasks = (n: number) => counted(n, "tote Aufgabe", "tote Aufgaben");
 const tasksWait = (n: number) => counted(n, "Aufgabe wartet", "Aufgaben warten");
 
-export const needs: typeof english = {
-  title: "Was zu tun ist",
-  nothing: "Es ist nichts zu tun.",
+const sentences: Sentences = {
   allStopped: "Die gesamte Arbeit steht still.",
-  runbook: "Runbook",
-  look: "Ansehen",
-  more: (n) => `Und ${number(n)} weitere.`,
   center: (age) =>
     `${age ? `Seit ${age} fehlt das Center.` : "Das Center antwortet nicht."} Keine Aufgabe kann starten.`,
-  own: (name) => `Manager ${name}, von dem diese Seite kommt, antwortet nicht.`,
   noLeader: (age) =>
     `${age ? `Seit ${age} antwortet kein führendes Center.` : "Kein führendes Center antwortet."} Keine Aufgabe kann starten.`,
   taking: (takes) => (takes ? " Neue werden weiter angenommen." : " Dieser Manager nimmt keine neuen an."),
@@ -54,7 +49,6 @@ export const needs: typeof english = {
   dropped: (name, n) =>
     `Manager ${name} hat beim Start ${counted(n, "unfertigen Schreibvorgang", "unfertige Schreibvorgänge")} verworfen.`,
   upgrade: "Das Upgrade ist nicht abgeschlossen.",
-  older: "Das Center ist älter als diese Seite und meldet nicht, was fehlschlägt.",
   topic: {
     gone: (topic) => `Topic ${topic} hat seine letzte Kopie verloren.`,
     leaderless: (topic) => `Topic ${topic} hat keinen Leader.`,
@@ -73,7 +67,6 @@ export const needs: typeof english = {
         "Vielleicht ist das nächste Ereignis größer als max_bytes der Queue: Erhöhe das oder versetze das Abonnement dahinter. Der Grund steht im Log des Leaders des Topics.",
       lost: "Sie wurden verworfen oder beschädigt, bevor es sie erreichte. Erhöhe die Limits des Topics oder starte mehr Worker. Versetzen auf seine Position löscht den Zähler.",
     },
-    older: "Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
     center: "Starte das Center neu oder prüfe das Netz dorthin. Solange es fehlt, geht keine Aufgabe verloren.",
     ifSeveral: "Gibt es mehrere Center, muss mehr als die Hälfte laufen.",
     majority:
@@ -87,13 +80,12 @@ export const needs: typeof english = {
     missingCenters: "Nimm die übrigen Center dazu: baton center add NAME HOST:PORT",
     restoreHold:
       "Kein Zeitplan erzeugt Aufgaben, und kein Topic löscht Ereignisse. Gib beides frei: baton backup release",
-    own: "Die Aufgaben, die er speichert, warten auf ihn.",
-    startOwn: "Starte ihn neu oder prüfe dein Netz.",
-    ownWithCopies: "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat.",
-    others: "Die anderen haben diese Seite auch:",
     useAnother: "Nimm einen anderen Manager.",
     checkNetwork: "Der Prozess läuft. Prüfe das Netz zwischen den beiden.",
     waitsToLead: "Nach einer vollen oder langsamen Platte dauert das eine Minute.",
+    host: "Prüfe den Rechner und das Netz dorthin. Starte dann seine Dienste mit ihren Datenverzeichnissen neu.",
+    unknown:
+      "Starte einen Worker, der diese Funktion hat und Aufgaben aus dieser Queue nimmt. Ist der Name falsch, brich die Aufgaben ab.",
     startIt: "Starte ihn mit seinem Datenverzeichnis neu.",
     draining: "Er nimmt keine neuen Aufgaben an, und seine Daten ziehen zu den anderen Managern um.",
     drainWaits: (name) => `Das Leeren kommt gerade nicht voran. „baton manager drain ${name} --wait“ nennt den Grund.`,
@@ -124,8 +116,14 @@ export const needs: typeof english = {
       "Hat das Abonnement ihre Ereignisse erneut abgespielt, beende diese Aufgaben: Sie würden das Ergebnis verfälschen. Sonst starte sie neu, wenn die Ursache behoben ist.",
     upgrade: "Die neuesten Funktionen sind noch aus. Wenn du nicht mehr zurück willst: baton center finalize",
   },
+  away: (name, age) => `Seit ${age} fehlt Manager ${name}.`,
+  host: (name, age, lost) =>
+    `${age ? `Seit ${age} ist Host ${name}` : `Host ${name} ist`} nicht erreichbar. Mit ihm fehlen: ${lost.join(", ")}.`,
+  waitingFor: (n) => `${tasksWait(n)} auf ihn.`,
+  workers: (n) => `${number(n)} Worker`,
+  unknown: (type, queue, n) => `Kein Worker kennt die Funktion ${type}. ${tasksWait(n)} in ${queue} auf sie.`,
+  inQueue: (types, queue) => `${types} in ${queue}`,
   violations: (n) => `Das Audit fand ${counted(n, "Verstoß", "Verstöße")}.`,
-  away: (name, age, n) => `Seit ${age} fehlt Manager ${name}.${n ? ` ${tasksWait(n)} auf ihn.` : ""}`,
   unavailable: (n) => `${counted(n, "Shard hat", "Shards haben")} keine Mehrheit der Kopien.`,
   degraded: (n) => `Bei ${counted(n, "Shard", "Shards")} fehlt eine Kopie oder ist gestört.`,
   quarantined: (queue, n) => `Bei ${tasks(n)} in ${queue} fehlen die Nutzdaten oder sind beschädigt.`,
@@ -135,4 +133,23 @@ export const needs: typeof english = {
   passedOver: (queue, n) => `${tasksWait(n)} in ${queue}, obwohl ein Agent frei ist.`,
   offline: (name) => `Agent ${name} ist offline.`,
   overloaded: (name) => `Agent ${name} ist überlastet und bekommt keine neuen Aufgaben.`,
+};
+
+export const needs: typeof english = {
+  title: "Was zu tun ist",
+  nothing: "Es ist nichts zu tun.",
+  partial: "Nicht alles ließ sich prüfen. Es kann also weitere Probleme geben.",
+  runbook: "Runbook",
+  look: "Ansehen",
+  more: (n) => `Und ${number(n)} weitere.`,
+  own: (name) => `Manager ${name}, von dem diese Seite kommt, antwortet nicht.`,
+  older: "Das Center ist älter als diese Seite und meldet nicht, was fehlschlägt.",
+  advice: {
+    older: "Aktualisiere das Center, um Fehler, Raten und frühere Ereignisse zu sehen.",
+    own: "Die Aufgaben, die er speichert, warten auf ihn.",
+    startOwn: "Starte ihn neu oder prüfe dein Netz.",
+    ownWithCopies: "Die anderen Manager vergeben seine Aufgaben, solange deren Shard eine Mehrheit hat.",
+    others: "Die anderen haben diese Seite auch:",
+  },
+  sentences,
 };

@@ -1,19 +1,14 @@
 // What needs attention, in Chinese.
 import { number } from "../format";
 import type { needs as english } from "./en";
+import type { Sentences } from "./sentences";
 
 const tasks = (n: number) => `${number(n)} 个任务`;
 const deadTasks = (n: number) => `${number(n)} 个死信任务`;
 
-export const needs: typeof english = {
-  title: "需要处理",
-  nothing: "没有需要处理的事项。",
+const sentences: Sentences = {
   allStopped: "所有工作都已停止。",
-  runbook: "处理手册",
-  look: "查看",
-  more: (n) => `另有 ${number(n)} 项。`,
   center: (age) => `${age ? `中心节点已离线 ${age}。` : "中心节点没有响应。"}任务无法启动`,
-  own: (name) => `提供此页面的管理节点 ${name} 没有响应。`,
   noLeader: (age) => `${age ? `已有 ${age} 没有主中心节点响应。` : "没有主中心节点响应。"}任务无法启动`,
   taking: (takes) => (takes ? "，但新任务仍会被接收。" : "，此管理节点也不接收新任务。"),
   draining: (name) => `管理节点 ${name} 正在排空。`,
@@ -45,7 +40,6 @@ export const needs: typeof english = {
   },
   dropped: (name, n) => `管理节点 ${name} 启动时丢弃了 ${number(n)} 次未完成的写入。`,
   upgrade: "升级尚未完成。",
-  older: "中心节点的版本早于此页面，无法报告哪些任务失败。",
   topic: {
     gone: (topic) => `主题 ${topic} 已失去最后一个副本。`,
     leaderless: (topic) => `主题 ${topic} 没有主节点。`,
@@ -61,7 +55,6 @@ export const needs: typeof english = {
       stalled: "下一个事件可能超过了队列的 max_bytes：请提高该限额，或跳过该事件。原因见主题主节点的日志。",
       lost: "这些事件在订阅读到之前已被丢弃或损坏。请提高主题的限额或增加工作节点。跳转到当前位置可清零计数。",
     },
-    older: "升级中心节点后可查看失败、速率和历史事件。",
     center: "请重新启动中心节点，或检查通往它的网络。其离线期间不会丢失任务。",
     ifSeveral: "如果有多个中心节点，必须有超过半数在运行。",
     majority: "必须有超过半数的中心节点在运行且能互相连通。请启动它们，或检查网络。在此期间不会丢失任务。",
@@ -72,13 +65,11 @@ export const needs: typeof english = {
     missingCopies: "一块磁盘损坏就会丢失任务。请设置三个副本：baton center set --replicas 3",
     missingCenters: "请添加其余的中心节点：baton center add NAME HOST:PORT",
     restoreHold: "定时计划不会创建任务，主题也不会删除事件。解除暂停：baton backup release",
-    own: "它保存的任务在等待它。",
-    startOwn: "请重新启动它，或检查你的网络。",
-    ownWithCopies: "只要分片仍有多数副本，其他管理节点就会分发它的任务。",
-    others: "其他管理节点也提供此页面：",
     useAnother: "请使用其他管理节点。",
     checkNetwork: "它仍在运行。请检查两者之间的网络。",
     waitsToLead: "磁盘已满或过慢的问题消除后，这需要一分钟。",
+    host: "请检查该机器及通往它的网络，然后用原数据目录重新启动其上的节点。",
+    unknown: "请启动一个具有此函数并从该队列领取任务的工作节点。若名称有误，请取消这些任务。",
     startIt: "请用原数据目录重新启动它。",
     draining: "它不再接收新任务，其数据正在迁移到其他管理节点。",
     drainWaits: (name) => `排空正在等待。运行“baton manager drain ${name} --wait”可查看原因。`,
@@ -107,8 +98,13 @@ export const needs: typeof english = {
     replayed: "若订阅已重放其事件，请结束这些任务：再次运行会使重放结果出错。否则可在修复原因后重新运行。",
     upgrade: "最新功能尚未启用。确定不再回退后请运行：baton center finalize",
   },
+  away: (name, age) => `管理节点 ${name} 已离线 ${age}。`,
+  host: (name, age, lost) => `主机 ${name} ${age ? `已失联 ${age}` : "已失联"}。随之离线的有：${lost.join("、")}。`,
+  waitingFor: (n) => `${tasks(n)}在等待它。`,
+  workers: (n) => `${number(n)} 个工作节点`,
+  unknown: (type, queue, n) => `没有工作节点能运行函数 ${type}。${queue} 中有 ${tasks(n)}在等待它。`,
+  inQueue: (types, queue) => `${queue} 中的 ${types}`,
   violations: (n) => `审计发现 ${number(n)} 处违规。`,
-  away: (name, age, n) => `管理节点 ${name} 已离线 ${age}。${n ? `${tasks(n)}在等待它。` : ""}`,
   unavailable: (n) => `${number(n)} 个分片没有多数副本。`,
   degraded: (n) => `${number(n)} 个分片的副本缺失或异常。`,
   quarantined: (queue, n) => `${queue} 中有 ${tasks(n)}的载荷丢失或损坏。`,
@@ -118,4 +114,23 @@ export const needs: typeof english = {
   passedOver: (queue, n) => `虽有代理空闲，${queue} 中仍有 ${tasks(n)}在等待。`,
   offline: (name) => `代理 ${name} 已离线。`,
   overloaded: (name) => `代理 ${name} 过载，不再接收新任务。`,
+};
+
+export const needs: typeof english = {
+  title: "需要处理",
+  nothing: "没有需要处理的事项。",
+  partial: "未能检查全部内容，可能还有其他问题。",
+  runbook: "处理手册",
+  look: "查看",
+  more: (n) => `另有 ${number(n)} 项。`,
+  own: (name) => `提供此页面的管理节点 ${name} 没有响应。`,
+  older: "中心节点的版本早于此页面，无法报告哪些任务失败。",
+  advice: {
+    older: "升级中心节点后可查看失败、速率和历史事件。",
+    own: "它保存的任务在等待它。",
+    startOwn: "请重新启动它，或检查你的网络。",
+    ownWithCopies: "只要分片仍有多数副本，其他管理节点就会分发它的任务。",
+    others: "其他管理节点也提供此页面：",
+  },
+  sentences,
 };
