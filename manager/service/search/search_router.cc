@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "common/base/features.h"
@@ -11,8 +12,9 @@
 namespace baton::manager {
 namespace {
 
-constexpr Duration kHolderDialMax = std::chrono::seconds(1);
-constexpr Duration kHolderDialLook = std::chrono::milliseconds(5);
+// For so long a holder that is up may stay unconnected, or behind.
+constexpr Duration kHolderWaitMax = std::chrono::seconds(1);
+constexpr Duration kHolderAskAgain = std::chrono::milliseconds(10);
 constexpr Duration kHolderAnswerMax = ShardSearcher::kAnswersWithin + std::chrono::seconds(1);
 
 Status holder_unreachable() { return {ErrorCode::kUnavailable, "the shard cannot be searched"}; }
@@ -38,7 +40,7 @@ struct SearchRouter::Errand {
   std::vector<std::string> holders;
   std::size_t first = 0;
   std::size_t failed = 0;
-  MonoTime dial_until{};
+  std::optional<MonoTime> waits_until{};  // for the current holder
 
   [[nodiscard]] std::size_t number() const { return (first + failed) % holders.size(); }
 };
@@ -70,22 +72,19 @@ void SearchRouter::ask(const v1::PeerSearch& request, std::uint32_t holder, Done
 }
 
 void SearchRouter::ask_holder(const ErrandPtr& errand) {
+  if (!errand->waits_until) errand->waits_until = context_.loop.now() + kHolderWaitMax;
   if (errand->holders[errand->number()] == logs_.identity().name)
     return searcher_.search(errand->request,
                             [this, errand](const auto& found) { on_answer(errand, found); });
-  errand->dial_until = context_.loop.now() + kHolderDialMax;
   context_.post([this, errand] { ask_peer(errand); });
 }
 
 void SearchRouter::ask_peer(const ErrandPtr& errand) {
   const std::string& name = errand->holders[errand->number()];
   RequestChannel* channel = is_up(name) ? channels_.to(name) : nullptr;
-  if (channel != nullptr && !channel->is_open() && context_.loop.now() < errand->dial_until) {
-    context_.call_after(kHolderDialLook, [this, errand] { ask_peer(errand); });
-    return;
-  }
-  if (channel == nullptr || !channel->is_open() || !channels_.has_feature(name, kApplications))
-    return on_answer(errand, holder_unreachable());
+  if (channel == nullptr || !channel->is_open()) return on_answer(errand, holder_unreachable());
+  if (!channels_.has_feature(name, kApplications))
+    return on_answer(errand, Status(ErrorCode::kUnsupportedVersion, "it is too old to search"));
   // A channel that is closed because its manager has left drops its requests, so the limit is kept here.
   const auto timer = std::make_shared<Loop::TimerId>(0);
   const auto answer = [this, errand, timer](const Result<v1::PeerSearched>& found) {
@@ -107,6 +106,13 @@ void SearchRouter::on_answer(const ErrandPtr& errand, const Result<v1::PeerSearc
   if (found.ok() ? is_sound_step(errand->request, found.value())
                  : found.status().code() == ErrorCode::kRetryLater)
     return errand->done(found, holder);
+  const std::string& name = errand->holders[holder];
+  if (found.status().code() == ErrorCode::kUnavailable &&
+      context_.loop.now() < errand->waits_until && (name == logs_.identity().name || is_up(name))) {
+    context_.call_after(kHolderAskAgain, [this, errand] { ask_holder(errand); });
+    return;
+  }
+  errand->waits_until.reset();
   if (++errand->failed < errand->holders.size()) return ask_holder(errand);
   if (!members_.place_of(ShardId(errand->request.shard())).retired())
     return errand->done(holder_unreachable(), 0);
