@@ -57,6 +57,9 @@ if(TARGET baton::manager_service AND TARGET baton::center_service AND TARGET bat
   baton_add_test(NAME manager_status_test KIND unit
     SOURCES service/status_rules_test.cc service/status_service_test.cc
     LIBRARIES baton::manager_service baton::sim_world)
+  baton_add_test(NAME manager_search_test KIND unit
+    SOURCES service/cluster_world.cc service/search_test.cc service/task_matcher_test.cc
+    LIBRARIES baton::amqp_wire baton::center_service baton::manager_service baton::sim_world baton::sim_env)
   baton_add_test(NAME disk_bound_test KIND sim
     SOURCES service/cluster_world.cc service/disk_bound_test.cc
     LIBRARIES baton::center_service baton::client baton::manager_service baton::sim_world baton::sim_env)
