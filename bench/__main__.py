@@ -50,6 +50,7 @@ BENCHMARKS = {
     "push": Needs(packages="bench"),
     "scale": Needs("baton_load"),
     "schedules": Needs(),
+    "search": Needs(),
     "timeline": Needs("baton_load", packages="build", imports="timeline"),
     "tls": Needs(packages="tls"),
     "topics": Needs("baton_load", extra="install_servers peers",

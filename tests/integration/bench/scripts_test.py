@@ -149,6 +149,7 @@ def test_bad_flags_are_refused_with_the_cause() -> None:
 
 @pytest.mark.parametrize("line, figure", [
     ("audit 1", "verify_seconds"), ("jobs 1000", "longest_wait_ms"), ("memory --tasks 1500", "time to live; center"),
+    ("search --tasks 1000 --seconds 1 --runs 1", "search_seconds"),
     ("idle python js native amqp --workers 2 --seconds 1", "mb_per_day"),
     ("schedules kills restart --kills 1 --seed 1 --schedules 5", '"restarted": "center", "schedules": 5')])
 def test_a_small_benchmark_prints_its_last_figure(line: str, figure: str) -> None:
