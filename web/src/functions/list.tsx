@@ -116,6 +116,7 @@ export function ImportantFunctions() {
       rowKey={keyOf}
     />
   );
+  if (!data && error) content = null;
   if (data === null) content = <TooOld />;
   if (rows?.length === 0) content = <p class="muted">{functions.none}</p>;
   return (
