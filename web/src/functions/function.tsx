@@ -37,7 +37,7 @@ function Charts({ of: { steps = [], total }, list }: { of: TaskType; list: TypeL
     dashed: figure.endsWith("95"),
   });
   return (
-    <>
+    <div class="stack">
       <ChartPanel
         title={past.flow(rates[unit])}
         past={list}
@@ -57,7 +57,7 @@ function Charts({ of: { steps = [], total }, list }: { of: TaskType; list: TypeL
           lines={[time("runP50", "claimed"), time("runP95", "claimed")]}
         />
       </div>
-    </>
+    </div>
   );
 }
 

@@ -1,4 +1,4 @@
-// Fetches the calls of the tasks that are on the screen: in batches, at most one request a second.
+// Fetches the calls of the tasks that are on the screen: in batches, at most two requests a second.
 // They are kept in memory only, and forgotten when the user is logged out.
 import { effect, type Signal, signal } from "@preact/signals";
 import { useLayoutEffect, useMemo } from "preact/hooks";
@@ -8,7 +8,7 @@ import { visible } from "./clock";
 import { suspended } from "./poll";
 
 const GATHER_MS = 30;
-const PAUSE_MS = 1000;
+const PAUSE_MS = 500;
 const BATCH_MAX = 100;
 const KEPT_MAX = 2000;
 const TRIES_MAX = 3;

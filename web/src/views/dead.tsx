@@ -91,6 +91,7 @@ function groupColumns(): Column<ErrorGroup>[] {
       look: "w-xs right count",
       cell: (group) => (
         <a data-state="dead" href={toTasksOf(group)}>
+          <span class="narrow">{views.tasks} </span>
           <strong>{number(group.count)}</strong>
         </a>
       ),

@@ -46,9 +46,21 @@ function Countdown({ seconds }: { seconds: number }) {
   return <span>{duration(Math.max(0, seconds - secondsSince(told))).replace(/(?<=\d) /g, "\u00a0")}</span>;
 }
 
-function linesByLook(hasCalls: boolean): [look: string, ...lines: Line[]][] {
+type Lines = [look: string, ...lines: Line[]];
+
+function linesByLook(hasCalls: boolean): Lines[] {
   const { labels, task: names } = words();
   const text = (value?: string) => value && <Foreign text={value} />;
+  const priority: Line = [labels.priority, (task) => task.priority];
+  const attempts: Line = [labels.attempts, ({ attempts = 0 }) => attempts > 1 && number(attempts)];
+  // Calls need room, which the other columns give up.
+  const counts: Lines[] = hasCalls
+    ? [["w-xs right widest", priority, attempts]]
+    : [
+        ["w-xs right wide", priority],
+        ["w-xs right widest", attempts],
+      ];
+  const share = hasCalls ? "w-tenth" : "w-eighth";
   return [
     [hasCalls ? "w-call" : "w-title", [labels.task, (task) => <Title task={task} />]],
     [
@@ -63,17 +75,16 @@ function linesByLook(hasCalls: boolean): [look: string, ...lines: Line[]][] {
       [labels.reason, (task) => text(task.reason)],
     ],
     [
-      "w-eighth wide",
+      `${share} wide`,
       [labels.queue, (task) => task.queue && <QueueLink name={task.queue} />],
       [labels.type, ({ taskType = "" }) => typeText(taskType) !== taskType && text(typeText(taskType))],
     ],
     [
-      "w-eighth wide",
+      `${share} wide`,
       [labels.worker, (task) => text(task.worker)],
       [names.duration, (task) => task.duration !== undefined && took(task.duration)],
     ],
-    ["w-xs right wide", [labels.priority, (task) => task.priority]],
-    ["w-xs right widest", [labels.attempts, ({ attempts = 0 }) => attempts > 1 && number(attempts)]],
+    ...counts,
     [
       "w-age right",
       [labels.age, (task) => <Age since={task.createdAt} />],
@@ -89,10 +100,10 @@ function linesByLook(hasCalls: boolean): [look: string, ...lines: Line[]][] {
 export function useTaskColumns(tasks: Task[] = []): Column<Task>[] {
   const filled = useRef(new Set<string>()).current;
   if (tasks.some((task) => task.taskType)) filled.add("calls");
-  return linesByLook(filled.has("calls")).flatMap(([look, ...all], column) => {
-    const lines = all.filter(([, cell], line) => {
-      if (tasks.some(cell)) filled.add(`${column} ${line}`);
-      return filled.has(`${column} ${line}`);
+  return linesByLook(filled.has("calls")).flatMap(([look, ...all]) => {
+    const lines = all.filter(([head, cell]) => {
+      if (tasks.some(cell)) filled.add(head);
+      return filled.has(head);
     });
     if (lines.length === 0) return [];
     return {

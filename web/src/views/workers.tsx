@@ -55,7 +55,7 @@ function Folded({ items, shown, count = items.length }: { items: ComponentChildr
 
 /** It keeps room for the oldest claims, so that a row keeps its height while claims come and go. */
 function Holdings({ worker: { tasks, claims, concurrency = 1 } }: { worker: Worker }) {
-  const { workers } = words();
+  const { agents, workers } = words();
   const shown = Math.max(1, Math.min(CALLS_SHOWN, concurrency));
   const items = tasks.map(({ taskId, taskType = "", taskName, heldFor, leaseLeft }) => (
     <p key={taskId}>
@@ -65,6 +65,7 @@ function Holdings({ worker: { tasks, claims, concurrency = 1 } }: { worker: Work
   ));
   return (
     <div class="holdings" style={{ "--rows": shown }}>
+      {claims === 0 && <span class="muted">{agents.noTasks}</span>}
       <Folded items={items} shown={shown} count={claims} />
     </div>
   );
@@ -98,7 +99,7 @@ function workerColumns(): Column<Worker>[] {
             <Foreign text={name} />
           </div>
           <div>
-            <Foreign text={software ?? protocol} />
+            <bdi>{software ?? protocol}</bdi>
           </div>
         </>
       ),
