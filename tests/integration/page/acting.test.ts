@@ -16,7 +16,7 @@ async function search(page: Page, text: string): Promise<void> {
 suite("acting on the page", () => {
   test("the form checks JSON, tells a refusal, and sends what was typed", async (page) => {
     await open(page, "new");
-    await press(page, "Urgent");
+    await page.getByLabel("Priority").fill("10");
     const payload = page.getByRole("textbox", { name: "Payload" });
     await payload.fill('{"id": ');
     await sees(page, "Not valid JSON");
@@ -35,19 +35,18 @@ suite("acting on the page", () => {
     await sees(page.locator(".facts div", { hasText: "Priority" }), "10");
   });
 
-  test("every preset is taken, and sending again after a lost answer makes no second task", async (page) => {
+  test("sending again after a lost answer makes no second task", async (page) => {
     await open(page, "new");
     await page.getByLabel("Queue").fill("presets");
     await page.route("**/api/v1/tasks", (route) => route.fetch().then(() => route.abort()), { times: 1 });
     await press(page, "Create task");
     await sees(page.getByRole("alert"), "does not answer");
-    for (const [index, preset] of ["", "Hello", "Mail", "In 10 seconds", "Urgent"].entries()) {
-      if (preset) await press(page, preset);
+    for (const index of [0, 1]) {
       await press(page, "Create task");
       await region(page, "Your tasks").getByRole("link").nth(index).waitFor();
     }
     const { tasks } = await cluster.call<{ tasks: unknown[] }>("GET", "/tasks?queue=presets");
-    assert.equal(tasks.length, 5);
+    assert.equal(tasks.length, 2);
   });
 
   test("a queue is paused, the pause undone, and the queue purged", async (page) => {
@@ -104,7 +103,7 @@ suite("acting on the page", () => {
     await sees(page, "also with other numbers");
     await open(page, "dead");
     const timeouts = row(page, "timeout").filter({ hasNotText: "database" });
-    await sees(timeouts, "also with other numbers");
+    await sees(timeouts, "the reasons vary");
     await press(timeouts, "Redrive");
     await answer(page, "Run 3 dead tasks again?", "Yes, redrive");
     await timeouts.waitFor({ state: "detached" });

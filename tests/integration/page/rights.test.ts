@@ -80,11 +80,11 @@ describe("the page with users", () => {
       assert.deepEqual(await page.locator("tbody tr td:first-child a").allInnerTexts(), ["mail", "orders.eu"]);
       assert.equal(await page.getByRole("button", { name: "Pause orders.eu" }).count(), 0);
       assert.deepEqual(await views(page), [
+        "Overview",
+        "Functions",
         "Tasks",
         "Queues",
         "Schedules",
-        "Topics",
-        "Exchanges",
         "Dead",
         "Workers",
         "Events",
@@ -104,10 +104,18 @@ describe("the page with users", () => {
       await page.getByLabel("Secret").waitFor();
     }));
 
-  it("a user who only looks lands on the tasks, and has nothing to select", () =>
+  it("a user who only looks at some queues gets an overview of these, and has nothing to select", () =>
     as("alice", ["look:orders.*"], async (page) => {
-      await page.locator("tbody tr").first().waitFor();
-      assert.equal(await page.locator("nav [aria-current]").innerText(), "Tasks");
+      for (const [queue, type] of Object.entries({ "orders.eu": "ship", hidden: "pay_wages" }))
+        await baton("produce", "-q", queue, "--type", type, "--file-per-task", "/dev/null");
+      await page.getByRole("region", { name: "Functions" }).getByRole("link", { name: "ship" }).waitFor();
+      await page.getByRole("region", { name: "Latest events" }).getByText("ship()").waitFor();
+      await page.locator(".needs li").first().waitFor();
+      await page.locator(".figures div", { hasText: "Waiting" }).getByText("2", { exact: true }).waitFor();
+      assert.doesNotMatch(await page.innerText("main"), /pay_wages|hidden|The system now/);
+      assert.equal(await page.locator(".lost, .trouble").count(), 0);
+      await page.goto(`${pages[0]}/#/tasks`);
+      await page.getByRole("table", { name: "Tasks" }).getByText("ship()").waitFor();
       assert.equal(await page.getByRole("checkbox").count(), 0);
     }));
 
@@ -145,6 +153,7 @@ describe("the page with users", () => {
   it("a user who is removed is asked to log in again", () =>
     as("root", ["admin"], async (page) => {
       await page.locator(".sentences li").first().waitFor();
+      await page.getByRole("navigation").getByText("Topics").waitFor();
       assert.equal((await views(page)).length, 11);
       await page.goto(`${pages[0]}/#/workers`);
       await page
