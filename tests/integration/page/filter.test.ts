@@ -1,7 +1,15 @@
 // The filter language of the task list.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isTaskId, parseFilter, term, withState } from "../../../web/src/filter.ts";
+import {
+  bareWord,
+  functionMeant,
+  isTaskId,
+  parseFilter,
+  replaceWord,
+  term,
+  withState,
+} from "../../../web/src/filter.ts";
 
 test("every term becomes a parameter", () => {
   const text =
@@ -74,4 +82,26 @@ test("the state is replaced and the others stay", () => {
 test("a short number is a name, a long one an id", () => {
   assert.ok(!isTaskId("2024"));
   assert.ok(isTaskId(String(2 ** 44 + 1)));
+});
+
+test("fields become one condition each, beside the other terms", () => {
+  assert.deepEqual(parseFilter('Customer=4711 order.city="New York" url=http://a?b=c name:a=b "c=d" dead').query, {
+    where: '{"Customer":"4711","order.city":"New York","url":"http://a?b=c"}',
+    name: "a=b c=d",
+    state: "dead",
+  });
+  for (const wrong of ["b=", 'b="open', "a=2"]) assert.equal(parseFilter(`a=1 ${wrong}`).wrong, wrong);
+});
+
+test("only a single bare word that is no state can mean a function", () => {
+  assert.equal(bareWord("dead send queue:a b=1"), "send");
+  for (const text of ["running", '"send"', "name:send", "send mail", "send type:a"])
+    assert.equal(bareWord(text), undefined);
+  assert.equal(replaceWord("dead send b=1", "type:send_mail"), "dead type:send_mail b=1");
+});
+
+test("a word means the function that it is, or the only one that it begins", () => {
+  const names = ["send_mail", "send", "Ship", "ship", "resend"];
+  const meant = ["send", "SEND_", "sen", "sh", "mail"].map((word) => functionMeant(word, names));
+  assert.deepEqual(meant, ["send", "send_mail", undefined, "ship", undefined]);
 });

@@ -1,15 +1,19 @@
-// Takes the screenshots of the docs. scripts/dev pictures starts the demonstration, and passes the address of its page.
+// Takes the screenshots of the docs. scripts/dev pictures starts the demonstration or the shop, and passes
+// its name and the address of its page.
 import { execFileSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "./browser.ts";
+
+const SHOP_MINUTES = 4;
 
 const run = (program: string, ...words: string[]) => execFileSync(program, words, { encoding: "utf8" }).trim();
 const demo = (command: string) => run("scripts/demo.sh", ...command.split(" "));
 const baton = (command: string) => run("baton", ...command.split(/\s+/));
 
+const [subject, address] = process.argv.slice(2);
 const browser = await launch();
 const page = await browser.newPage({ locale: "en-US", reducedMotion: "reduce" });
-const open = (view: string) => page.goto(`${process.argv[2]}/#/${view}`);
+const open = (view: string) => page.goto(`${address}/#/${view}`);
 const sees = (text: string | RegExp) => page.getByText(text).filter({ visible: true }).first().waitFor();
 
 async function picture(name: string, height = 800): Promise<void> {
@@ -18,7 +22,15 @@ async function picture(name: string, height = 800): Promise<void> {
   await page.screenshot({ path: `docs/${name}.png` });
 }
 
-try {
+async function ofShop(): Promise<void> {
+  // The charts of functions have a step for each minute.
+  await pause(SHOP_MINUTES * 60_000);
+  await open("overview");
+  await sees("send_mail");
+  await picture("page", 860);
+}
+
+async function ofDemonstration(): Promise<void> {
   await open(`tasks/${demo("create-task")}`);
   await sees("value 3 of 5");
   await picture("guides/tutorial/task");
@@ -31,11 +43,7 @@ try {
       await pause(1000);
     }
   }
-  await picture("guides/tutorial/overview");
-  demo("create-task failing --priority 10");
-  await sees("this task always fails");
-  await page.getByRole("link", { name: "Runbook" }).first().waitFor();
-  await picture("page", 740);
+  await picture("guides/tutorial/overview", 960);
 
   baton("queue purge default --yes");
   await open("workers");
@@ -55,6 +63,10 @@ try {
   demo("fail-worker 2");
   await sees("moved from worker-2");
   await picture("guides/tutorial/failed", 900);
+}
+
+try {
+  await (subject === "shop" ? ofShop() : ofDemonstration());
 } finally {
   await browser.close();
 }
