@@ -100,7 +100,7 @@ suite("acting on the page", () => {
     await cluster.createDead("grave", 1, "timeout after 30 s");
     await cluster.createDead("grave", 2, "timeout of the database");
     await open(page, "overview");
-    await sees(page, "also with other numbers");
+    await sees(region(page, "Needs attention"), /dead tasks in grave/);
     await open(page, "dead");
     const timeouts = row(page, "timeout").filter({ hasNotText: "database" });
     await sees(timeouts, "the reasons vary");

@@ -51,7 +51,7 @@ suite("watching tasks", () => {
 
     const claim = await cluster.claim("rest", "ada");
     await cluster.report(claim, "progress", { percent: 40 });
-    await sees(node(page, "ada"), first);
+    await sees(node(page, "ada").locator(`[data-task="${first}"]`), "essay");
     assert.equal(await node(page, "Manager m1").locator("[data-task]").count(), 0);
 
     const many = await cluster.create("rest", 26);
@@ -59,7 +59,7 @@ suite("watching tasks", () => {
     await sees(node(page, "ada"), "+3");
     await sees(node(page, "Manager m1"), "+14");
     await assertAccessible(page, "the picture");
-    await node(page, "ada").getByRole("link", { name: first }).click();
+    await node(page, "ada").getByRole("link", { name: "essay" }).click();
     await sees(page.locator(".facts"), "40 %");
     await cancel([first, ...many]);
   });
