@@ -91,7 +91,9 @@ suite("the application on the page", () => {
     assert.doesNotMatch(await page.content(), /hunter3/);
     await assertSound(page, "a task");
     await open(page, "events?queue=calls");
+    await page.reload();
     await sees(row(page, id), text);
+    await sees(row(page, await call("calls", "later", { n: 1 })), "later(n=1)");
   });
 
   test("the calls of a page come in one request, and a parent links to its children", async (page) => {

@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { setTimeout as pause } from "node:timers/promises";
 import { launch } from "./browser.ts";
 
+const WIDTH = 1200;
 const SHOP_MINUTES = 4;
 
 const run = (program: string, ...words: string[]) => execFileSync(program, words, { encoding: "utf8" }).trim();
@@ -17,7 +18,7 @@ const open = (view: string) => page.goto(`${address}/#/${view}`);
 const sees = (text: string | RegExp) => page.getByText(text).filter({ visible: true }).first().waitFor();
 
 async function picture(name: string, height = 800): Promise<void> {
-  await page.setViewportSize({ width: 1200, height });
+  await page.setViewportSize({ width: WIDTH, height });
   await pause(1500); // for the charts to fit the size, and for the next poll
   await page.screenshot({ path: `docs/${name}.png` });
 }
@@ -26,8 +27,12 @@ async function ofShop(): Promise<void> {
   // The charts of functions have a step for each minute.
   await pause(SHOP_MINUTES * 60_000);
   await open("overview");
-  await sees("send_mail");
-  await picture("page", 860);
+  await page.setViewportSize({ width: WIDTH, height: 800 });
+  const functions = page.getByRole("table", { name: "Functions" });
+  await functions.getByText("send_mail").waitFor();
+  await page.getByRole("link", { name: "Runbook" }).first().waitFor();
+  const { y = 0, height = 0 } = (await functions.boundingBox()) ?? {};
+  await picture("page", Math.ceil(y + height) + 20);
 }
 
 async function ofDemonstration(): Promise<void> {

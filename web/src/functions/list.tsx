@@ -40,7 +40,7 @@ function functionColumns(unit: Unit, span?: Span): Sortable[] {
   const zero = <span class="muted">0</span>;
   const time = (name: keyof TypeFigures, head: string, look: string): Sortable => ({
     head,
-    look: `w-s right ${look}`,
+    look: `w-xs right ${look}`,
     cell: ({ total }) => latency(total[name]),
     sort: [name, ({ total }) => total[name] ?? -1],
   });
@@ -79,7 +79,7 @@ function functionColumns(unit: Unit, span?: Span): Sortable[] {
     },
     {
       head: functions.failures,
-      look: "w-s right slim",
+      look: "w-xs right slim",
       cell: (row) => (row.total.failed ? <span title={failedShare(row)}>{compact(row.total.failed)}</span> : zero),
       sort: ["failed", ({ total }) => total.failed],
     },

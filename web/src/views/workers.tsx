@@ -16,7 +16,7 @@ import { Picture } from "../picture/picture";
 import { words } from "../words";
 import { duration } from "../words/format";
 
-const CALLS_SHOWN = 3;
+const CALLS_SHOWN = 2;
 const FUNCTIONS_SHOWN = 6;
 
 const distinct = (texts: (string | undefined)[]) => [...new Set(texts)].filter(Boolean).join(", ");
