@@ -18,6 +18,7 @@ from tests.harness.rest import await_ready
 from tests.harness.scripted_agents import SAVES_WHEN_ALLOWED, running_agent
 from tests.harness.waiting import await_condition
 from tests.integration.http.checked_api import DOCUMENT, OPERATIONS, SEEN, Api, Events, assert_has_fields, check, fields_of
+from tests.integration.http.application_cases import *  # noqa: F401, F403
 from tests.integration.http.exchange_cases import *  # noqa: F401, F403
 from tests.integration.http.memory_cases import *  # noqa: F401, F403
 from tests.integration.http.schedule_cases import *  # noqa: F401, F403
