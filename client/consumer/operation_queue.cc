@@ -13,11 +13,12 @@ namespace {
 // message.
 constexpr std::size_t kOperationBytes = 56;
 constexpr std::size_t kSaveBytes = 24;  // more for a save or a suspend
+constexpr std::size_t kTextBytes = 4;   // the tag and the length of a string
 constexpr std::size_t kMetadataSpare = 1024;
 
 std::size_t bytes_in_frame(const WorkflowOptions& options) {
   constexpr std::size_t kFieldBytesMax = 11;
-  std::size_t bytes = kFieldBytesMax * (4 + options.received.size());
+  std::size_t bytes = kFieldBytesMax * (5 + options.received.size()) + options.step_failure.size();
   for (const std::string& name : options.forget_signals) bytes += kFieldBytesMax + name.size();
   return bytes;
 }
@@ -108,6 +109,7 @@ std::vector<PendingOperation*> OperationQueue::take_to_send(std::size_t items_ma
     if (!may_send(operation->seq) || awaits_later_save(*operation)) break;
     if (!batch.empty() && bytes + operation->bytes.size() > bytes_max) break;
     metadata += kOperationBytes + operation->content_type.size() + operation->progress.size();
+    if (!operation->fingerprint.empty()) metadata += kTextBytes + operation->fingerprint.size();
     if (operation->saves()) metadata += kSaveBytes + operation->signal.size();
     if (operation->workflow) metadata += bytes_in_frame(*operation->workflow);
     if (!batch.empty() && metadata > kFrameMetadataBytesMax - kMetadataSpare) break;
