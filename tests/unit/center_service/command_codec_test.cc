@@ -21,6 +21,8 @@ namespace {
 
 // Returns true if another field of the message rules this one out.
 bool is_ruled_out(const google::protobuf::Message& message, const std::string& field) {
+  if (const auto* operation = dynamic_cast<const v1::LedgerOperation*>(&message))
+    return field == "fingerprint" && operation->kind() != v1::NACK;
   if (const auto* act = dynamic_cast<const v1::ActOn*>(&message)) {
     return (field == "signal" && act->action() != v1::SIGNAL) ||
            (field == "task_message" && act->action() != v1::MESSAGE);

@@ -136,7 +136,9 @@ Operation RandomCommands::operation() {
                                        .children_read = true,
                                        .cancel_children = true,
                                        .news = number(1000),
-                                       .cancelled = true};
+                                       .cancelled = true,
+                                       .step_failure = operation.reason};
+  if (operation.kind == OperationKind::kNack) operation.fingerprint = operation.progress;
   return operation;
 }
 
