@@ -51,7 +51,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         flags.queue = flags.queue or sorted(backend.queues or {task.queue_name for task in tasks.values()})
         with suppress(BatonError):  # The worker reports such problems itself, and waits for a cluster that is down.
             for queue in flags.queue:
-                if not _keeps_all(backend, queue):
+                if not _keeps_payloads(backend, queue):
                     self.stderr.write(f"warning: results in the queue {queue} cannot be read. Run `baton queue set {queue} --keep all`")
         connections.close_all()
         # A child process needs this path to find the package. It then restores the variable for the programs that tasks start.
@@ -64,12 +64,13 @@ class Command(BaseCommand):  # type: ignore[misc]
             raise CommandError(f"{error.code}: {error}") from None
 
 
-def _keeps_all(backend: Backend, queue: str) -> bool:
+def _keeps_payloads(backend: Backend, queue: str) -> bool:
     cluster = backend.app.internals.sender.backend.cluster
     try:
         shown = block(cluster.try_once(BLOCKING, cluster.current, "GET", f"/queues/{quote(queue, safe='')}", b"", timeout=5))
     except BatonError as error:
         if error.code != "not_found":
             raise
-        return queue == "default"  # Only this queue is created with keep=all.
-    return bool(shown["settings"]["keep"] == "all")
+        return True  # Only a queue that exists tells whether this cluster keeps small payloads.
+    settings = shown["settings"]
+    return bool(settings["keep"] == "all" or (settings["keep"] == "results" and settings.get("keepPayloadBytes")))
