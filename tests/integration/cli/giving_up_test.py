@@ -48,7 +48,7 @@ def test_removing_a_manager_names_what_only_that_manager_stores(cluster, way):
     cluster.managers.remove(leaving)
     cluster.await_down(leaving)
 
-    loss = "gives up the only copy of 100 unfinished tasks, 2 dead tasks and 1 result"
+    loss = "gives up the only copy of 100 unfinished tasks, 2 dead tasks, 1 payload of finished tasks and 1 result"
     assert loss in said(cluster, f"{remove} --dry-run")
     assert loss in answer(cluster, remove, "n")
     assert cluster.queue(f"waits-{way}")["ready"] == 107
