@@ -199,6 +199,9 @@ std::string settings_sentences(const std::string& name, const QueueChange& chang
 
 // A bare number that equals the rounded rate leaves the exact rate alone, so look at that first.
 void set_queue(Query& query, const std::string& name, const QueueChange& change) {
+  if (change.keep == KeepFinished::kResults && !change.keep_payload_bytes && stderr_is_terminal())
+    print_message(
+        "note: --keep also turns --keep-payload-bytes off, so searches miss finished tasks");
   if (change.max_rate.value_or(0) == 0 || change.max_rate_period)
     return change_queue(query, name, change, settings_sentences(name, change, ""));
   query.admin().show_queue(

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -77,13 +78,16 @@ std::string output_lines(const client::Event& event) {
   return lines;
 }
 
-// The call stands before the id, and takes the room that the rest of the line leaves.
+// For an event of a task. The call stands before the id, and takes the room that the rest of the line leaves.
 std::string event_line_with_call(Json event, const std::string& call, std::size_t columns) {
   constexpr std::size_t kCallColumnsMin = 40;
-  event.erase("type");
-  const std::size_t room = columns - std::min(columns, text_columns(event_line(event)) + 1);
-  event["task"] = fitted(call, std::max(room, kCallColumnsMin)) + " " + plain_text(event["task"]);
-  return event_line(event);
+  constexpr std::string_view kBeforeId = " task ";
+  event["type"] = nullptr;
+  std::string line = event_line(event);
+  const std::size_t place = line.find(kBeforeId);
+  const std::size_t room = std::max(columns - std::min(columns, line.size() + 1), kCallColumnsMin);
+  return line.insert(place + kBeforeId.size(),
+                     (call.size() <= room ? call : fitted(call, room)) + " ");
 }
 
 class EventPrinter {
@@ -152,7 +156,8 @@ class EventPrinter {
   [[nodiscard]] std::string text_of(const client::Event& event) const {
     Json json = event_json(event);
     if (runtime_.options().format != OutputFormat::kTable) return json_text(json) + "\n";
-    const std::string call = calls_ && event.task ? calls_->of(event) : "";
+    const std::string call =
+        calls_ && event.kind == client::EventKind::kTask ? calls_->of(event) : "";
     const std::string line =
         call.empty() ? event_line(json)
                      : event_line_with_call(std::move(json), call, runtime_.out().columns());
