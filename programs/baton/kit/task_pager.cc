@@ -98,7 +98,7 @@ void TaskPager::say_how_search_ended(bool is_over) {
   if (is_over && listed_ == 0 && listing_.state != client::TaskState::kDead) {
     print_message(
         "  a finished task is found only while its payload is kept: see "
-        "keep_payload_bytes in `baton queue show`");
+        "keep and keep_payload_bytes in `baton queue show`");
   }
 }
 
