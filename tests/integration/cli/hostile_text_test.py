@@ -89,6 +89,7 @@ def test_every_verb_prints_text(cluster):
             "task wait": [dead], "task ls": ["-q", "r"], "task result": [BYTES], "task payload": [BYTES],
             "task migrate": [claimed], "dead ls": ["-q", "r"], "dead show": [dead], "events": ["--logs"],
             "dead reasons": ["-q", "r"], "task checkpoint": [BYTES], "task signal": [claimed, "\u202eFORGED", json.dumps(TEXT)],
+            "dead groups": ["--traceback"], "type ls": [], "type show": [TEXT], "worker ls": [], "status": [],
             "task message": [claimed, "\u202eFORGED", json.dumps(TEXT)],
             "queue set": ["q", "--keep", BYTES], "queue pause": ["q", "--until", BYTES], "queue resume": ["q", BYTES],
             "manager remove": ["x", BYTES], "archive": [BYTES], "dev": ["--http", BYTES], "bench": [BYTES],

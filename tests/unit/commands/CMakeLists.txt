@@ -21,6 +21,7 @@ baton_add_test(NAME commands_test KIND unit CODE FLAGS LIBRARIES baton::commands
     produce_test.cc
     program_test.cc
     queue_test.cc
+    search_test.cc
     setting_flags_test.cc
     setting_table_test.cc
     shard_test.cc
