@@ -161,7 +161,7 @@ def test_a_search_finds_tasks_in_all_queues_and_says_how_far_it_looked(cluster):
     assert ids(cluster.rows("task", "ls", "--where", "customer=4711", "--state", "done")) == [done]
     assert "keep_payload_bytes" in cluster.run("task", "ls", "--where", "customer=nobody")[2]
     cluster.baton("task", "ls", "--where", "customer", code=2)
-    assert cluster.run("queue", "set", "found", "--keep-payload-bytes", "0")[::2] == (0, "")
+    assert cluster.run("queue", "set", "found", "--keep-payload-bytes", "0")[::2] == (0, "queue found: keep_payload_bytes is 0\n")
     assert ids(cluster.rows("task", "ls", "-q", "found", "--where", "customer=4711")) == [done]
 
 
