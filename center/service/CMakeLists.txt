@@ -27,7 +27,7 @@ add_library(baton_center_service STATIC
   figures/type_counts.cc
   figures/type_keeper.cc
   figures/type_timeline.cc
-  workers/type_list.cc
+  queries/type_list.cc
   workers/type_coverage.cc
   workers/worker_profiles.cc
   command_queue.cc

@@ -7,7 +7,7 @@
 
 #include "center/service/queries/declared_queues.h"
 #include "center/service/queries/manager_queries.h"
-#include "center/service/workers/type_list.h"
+#include "center/service/queries/type_list.h"
 #include "center/storage/command_codec.h"
 #include "common/base/generations.h"
 #include "common/base/limits.h"

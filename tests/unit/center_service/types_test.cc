@@ -1,7 +1,7 @@
 // Tests the figures of the types, and what the center knows of who runs them.
 #include "center/service/figures/ledger_figures.h"
 #include "center/service/queries/query_reply.h"
-#include "center/service/workers/type_list.h"
+#include "center/service/queries/type_list.h"
 #include "center/storage/command_codec.h"
 #include "common/base/random.h"
 #include "common/base/wire/wire_application.h"

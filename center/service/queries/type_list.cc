@@ -1,4 +1,4 @@
-#include "center/service/workers/type_list.h"
+#include "center/service/queries/type_list.h"
 
 #include <algorithm>
 #include <cstddef>
