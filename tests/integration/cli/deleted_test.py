@@ -97,6 +97,7 @@ def test_with_keep_none_only_a_follower_gets_the_end_of_the_log(cluster):
 
 
 def test_with_keep_results_the_payload_goes_and_the_result_stays(cluster):
+    cluster.baton("queue", "set", "results", "--keep", "results")
     claim = work_on(cluster.managers[0], "results")
     operate(cluster.managers[0], claim, "complete", result=SECRET)
     served = where_served(cluster, claim)

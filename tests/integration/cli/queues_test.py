@@ -41,7 +41,8 @@ def test_settings_hold_at_every_manager_and_over_a_killed_center(cluster):
               managers=cluster.managers[0].address)
     wanted = {**usual, "max_attempts": 3, "backoff_min_ms": 10, "backoff_max_ms": 3600000, "keep": "all", "max_rate": 50,
               "max_rate_count": 50,
-              "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0}
+              "on_uncertain": "hold", "on_dead": "hold", "time_to_live_ms": 86400000, "keep_bytes": 64 << 20, "ageing": 0,
+              "keep_payload_bytes": 0}
     assert show(cluster, "set", managers=cluster.managers[1].address)["settings"] == wanted
     cluster.center.restart()
     code, _, err = cluster.run("queue", "set", "set", "--backoff-min", "2h", "--weight", 7)  # above the current maximum

@@ -60,6 +60,7 @@ def main(shared_cluster, postgres):
         patch.syspath_prepend(project)
         django.setup()
         call_command("migrate", run_syncdb=True, verbosity=0)
+        shared_cluster.baton("queue", "set", "forgetful", "--keep", "results")
         with worker(shared_cluster, "main") as process:
             yield process
 

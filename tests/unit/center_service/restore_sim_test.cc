@@ -75,6 +75,9 @@ class RestoreWorld : public CenterWorld {
     REQUIRE(start_center().ok());
     add_machine("m1");
     add_machine("m2");
+    // The payloads of finished tasks must become garbage, although the tasks have results.
+    users_[0].client->admin().set_queue("q", {.keep_payload_bytes = 0}, 5s,
+                                        [](const Status& status) { REQUIRE(status.ok()); });
     consume("q");
     const auto on_events = [this](const client::EventBatch& batch) { read(batch); };
     const auto on_refused = [this](const Status& status) { failures.push_back(status); };
