@@ -170,9 +170,8 @@ void ListQueries::list_consumers(const v1::ConsumerList& query, const Caller& ca
   shown.set_next(page.value().next);
   std::size_t bytes = 0;
   for (ConsumerInfo consumer : page.value().consumers) {
-    if (!consumer.agent)
-      consumer.profile =
-          profiles_.find(ledger().user_of(consumer.session), consumer.name, loop_.now());
+    consumer.profile =
+        profiles_.find(ledger().user_of(consumer.session), consumer.name, loop_.now());
     if (!caller.sees_all()) narrow_to_sight(consumer, caller);
     v1::ConsumerInfo* row = shown.add_consumer();
     baton::to_wire(consumer, row);

@@ -131,7 +131,7 @@ def test_workers_agents_and_consumers_are_listed_with_their_calls(cluster):
     failing = send(cluster, "scripts", "SHELL", "no-such-program", maxAttempts=1)
 
     def workers():
-        return {row["name"]: row for row in cluster.rows("worker", "ls") if row["host"] or row["agent"]}
+        return {row["name"]: row for row in cluster.rows("worker", "ls") if row["host"]}
 
     with subprocess.Popen(cluster.command("consume", "-q", "idle")) as consume:
         try:
@@ -142,8 +142,8 @@ def test_workers_agents_and_consumers_are_listed_with_their_calls(cluster):
             consume.terminate()
     web, agent, consumer = found["web"], found["a1"], found[f"pid-{consume.pid}"]
     assert (web["state"], web["running"], web["types"], sorted(ids(web["tasks"]))) == ("busy", 2, ["pack", "ship"], sorted(tasks))
-    assert agent["agent"] and consumer["any_type"] and consumer["host"] == socket.gethostname()
-    assert consumer["software"] in cluster.baton("--version")
+    assert agent["agent"] and consumer["any_type"] and agent["host"] == consumer["host"] == socket.gethostname()
+    assert agent["software"] == consumer["software"] and agent["software"] in cluster.baton("--version")
     screen = on_terminal(cluster, "worker", "ls")
     assert re.search(r"\nweb +busy +2/4 +web-1 +shop 1.0 +work +pack,ship\n", screen)
     assert re.search(rf"\nship\(order=7\) +{tasks[0]} +web ", screen)
