@@ -77,6 +77,7 @@ struct ShardSearcher::Step {
   Loop::TimerId timer = 0;
   v1::PeerSearched found{};
   int rereads = 0;
+  bool has_had_worker = false;
 
   [[nodiscard]] ShardId shard() const { return ShardId(request.shard()); }
   [[nodiscard]] bool has_advanced() const { return found.before() != request.before(); }
@@ -114,6 +115,8 @@ Status ShardSearcher::begin(const StepPtr& step) {
   step->found.set_before(std::min(request.before(), end));
   step->found.set_damaged(request.before() > end);  // The log has lost its end.
   step->timer = context_.call_after(kAnswersWithin, [this, step] {
+    // On a slow machine, a first slice that is given up would be begun anew for ever.
+    if (step->has_had_worker && !step->has_advanced()) return;
     std::erase(waiting_, step);
     finish(*step, step->has_advanced() ? Status() : searcher_is_busy());
   });
@@ -151,8 +154,9 @@ void ShardSearcher::read_next() {
       on_read(step, read->first, read->second);
     };
     const NodeContext& node = logs_.context();
-    (node.background != nullptr ? *node.background : node.worker)
-        .run(gate_.job(job), gate_.on_loop(done));
+    Worker& worker = node.background != nullptr ? *node.background : node.worker;
+    if (!step->has_had_worker) worker.run([] {}, [step] { step->has_had_worker = true; });
+    worker.run(gate_.job(job), gate_.on_loop(done));
   }
 }
 
