@@ -15,6 +15,7 @@ class ChannelGrants;
 class ChannelOutcomes;
 class Events;
 class PeerFetched;
+class PeerSearched;
 class RaftFrame;
 class TopicAnswer;
 }  // namespace v1
@@ -37,6 +38,7 @@ constexpr v1::FrameType frame_type_of(const v1::ChannelOutcomes&) { return v1::C
 constexpr v1::FrameType frame_type_of(const v1::ChannelGrants&) { return v1::CHANNEL_GRANTS; }
 constexpr v1::FrameType frame_type_of(const v1::ChannelAnswer&) { return v1::CHANNEL_ANSWER; }
 constexpr v1::FrameType frame_type_of(const v1::PeerFetched&) { return v1::PEER_FETCHED; }
+constexpr v1::FrameType frame_type_of(const v1::PeerSearched&) { return v1::PEER_SEARCHED; }
 constexpr v1::FrameType frame_type_of(const v1::RaftFrame&) { return v1::RAFT; }
 constexpr v1::FrameType frame_type_of(const v1::CenterReport&) { return v1::CENTER_REPORT; }
 constexpr v1::FrameType frame_type_of(const v1::CatchUpPart&) { return v1::CATCH_UP_PART; }

@@ -52,10 +52,3 @@ class ShardSearcher {
 };
 
 }  // namespace baton::manager
-
-namespace baton::v1 {
-
-// See common/net/frame_types.h.
-constexpr FrameType frame_type_of(const PeerSearched&) { return PEER_SEARCHED; }
-
-}  // namespace baton::v1
