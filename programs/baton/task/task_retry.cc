@@ -57,8 +57,9 @@ Status check_copyable(const client::TaskInfo& task) {
   const bool ended = task.state == TaskState::kDone || task.state == TaskState::kDead ||
                      task.state == TaskState::kCancelled;
   if (ended && !task.payload_kept) {
-    return {ErrorCode::kNotFound, "its payload is not kept: it is gone, or queue " + task.queue +
-                                      " was not set to keep all"};
+    return {ErrorCode::kNotFound,
+            "its payload is not kept: it is gone, or queue " + task.queue +
+                " keeps it only up to keep_payload_bytes, unless it is set to keep all"};
   }
   if (ended) return {};
   return {ErrorCode::kConflict, "only a task that has ended can be copied; this one is " +
@@ -271,7 +272,8 @@ void add_task_retry(Program& program, CLI::App& noun) {
        .summary =
            "Copy done, cancelled or dead tasks as new tasks with the same payload and options.\n"
            "Flags override the options. A dead task stays dead, so a later redrive runs it too.\n"
-           "The payload of a done task is kept only with `baton queue set Q --keep all`.\n"
+           "A done task has its payload only up to the queue's keep_payload_bytes, or with `--keep "
+           "all`.\n"
            "A copy of a workflow repeats all steps, so it requires confirmation or --yes.\n"
            "A command with several ids, or with -, can be repeated after an interruption.\n"
            "It copies a task only once, as long as the queue remembers the copy's idempotency key.",
