@@ -89,7 +89,8 @@ void ConsumeCommand::start() {
     consumer.task = task.value();
     consumer.tasks_max = 1;
   }
-  const std::string name = "pid-" + std::to_string(::getpid());
+  // In containers, every worker has the same process id.
+  const std::string name = "pid-" + std::to_string(::getpid()) + "@" + host_name();
   client_ = runtime_.make_client(runtime_.options().managers, name);
   if (!client_) return;
   if (support_) start_runner();

@@ -21,15 +21,19 @@ constexpr Duration kLeavingPatience = std::chrono::milliseconds(20);
 
 }  // namespace
 
+std::string host_name() {
+  std::array<char, 128> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  return visible(host.data());
+}
+
 void Announcer::start(std::string name, std::size_t concurrency,
                       std::vector<client::ServedQueue> queues) {
   client_ = runtime_.make_client(runtime_.options().managers, name);
   if (!client_) return;
-  std::array<char, 128> host{};
-  ::gethostname(host.data(), host.size() - 1);
   name_ = std::move(name);
-  profile_ = {visible(host.data()), "baton " + version_of_build(),
-              static_cast<std::uint32_t>(concurrency), std::move(queues)};
+  profile_ = {host_name(), "baton " + version_of_build(), static_cast<std::uint32_t>(concurrency),
+              std::move(queues)};
   timer_ = runtime_.loop().call_after(kAnnounceAfter, [this] { announce(); });
 }
 

@@ -14,6 +14,9 @@
 
 namespace baton::commands {
 
+// Returns the name of this machine, as harmless text.
+std::string host_name();
+
 class Announcer {
  public:
   explicit Announcer(Runtime& runtime) : runtime_(runtime) {}

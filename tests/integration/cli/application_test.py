@@ -140,7 +140,7 @@ def test_workers_agents_and_consumers_are_listed_with_their_calls(cluster):
                 cluster.baton("task", "wait", failing, code=1)
         finally:
             consume.terminate()
-    web, agent, consumer = found["web"], found["a1"], found[f"pid-{consume.pid}"]
+    web, agent, consumer = found["web"], found["a1"], found[f"pid-{consume.pid}@{socket.gethostname()}"]
     assert (web["state"], web["running"], web["types"], sorted(ids(web["tasks"]))) == ("busy", 2, ["pack", "ship"], sorted(tasks))
     assert agent["agent"] and consumer["any_type"] and agent["host"] == consumer["host"] == socket.gethostname()
     assert agent["software"] == consumer["software"] and agent["software"] in cluster.baton("--version")

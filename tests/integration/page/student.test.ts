@@ -78,7 +78,7 @@ suite("watching tasks", () => {
     await open(page, `tasks/${id}`);
     await sees(page, "A worker is working on it.");
     await cluster.order("kill", "rude");
-    await sees(page, /pid-\d+ has been silent for \d+ s\. Its claim ends when the lease runs out\./);
+    await sees(page, /pid-\d+@\S+ has been silent for \d+ s\. Its claim ends when the lease runs out\./);
     await cancel([id]);
   });
 
