@@ -179,7 +179,6 @@ export const api = {
   logs: (id: string, cursor?: string) => get<LogPage>(`${task(id)}/logs`, { cursor }),
 
   errorGroups: (query: Query) => get<Answers["/dead/groups"]>("/dead/groups", query),
-  deadGroups: () => get<Answers["/dead/reasons"]>("/dead/reasons", { similar: "true" }),
 };
 
 type Search = [filter: Query, wanted: number, requests: number, cursor?: string];

@@ -33,7 +33,6 @@ export type Worker = Schemas["Worker"];
 
 export type Audit = Answers["/audit"];
 export type Center = Answers["/center"];
-export type DeadGroup = Answers["/dead/reasons"]["reasons"][number];
 export type Explanation = Answers["/tasks/{id}/explain"];
 export type HeldTask = Worker["tasks"][number];
 export type Info = Answers["/info"];

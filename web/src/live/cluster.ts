@@ -131,7 +131,3 @@ export function touchesDead(news: News): boolean {
   if (news.kind === "skipped") return Boolean(news.byState.dead);
   return news.kind === "task" && (news.state === "dead" || news.from === "dead");
 }
-
-/** Grouping reads up to 10,000 tasks, so it is polled least often. */
-export const useDeadGroups = () =>
-  usePoll(api.deadGroups, { every: 60, after: touchesDead, soonest: 10 }, Boolean(center.value.data?.dead));
