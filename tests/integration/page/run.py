@@ -19,7 +19,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 TESTS = HERE.relative_to(ROOT)
-WITHOUT_BROWSER = ("check", "filter.test", "journal.test", "log.test", "stalls.test")
+WITHOUT_BROWSER = ("check", "filter.test", "journal.test", "log.test")
 
 
 def need(program: str) -> str:
