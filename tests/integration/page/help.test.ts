@@ -15,8 +15,8 @@ suite("the help", () => {
       assert.doesNotMatch(all, /<[^<>]* style=/, "the policy allows no inline style");
       assert.ok([...texts.values()].join("").length < 2_000_000);
 
-      const needs = readFileSync(`${process.env.BATON_SOURCE}/web/src/views/needs.tsx`, "utf8");
-      const runbooks = needs.match(/(?<=(runbook: .*|withRunbook\(\s*)")[\w-]+(?=")/g) ?? [];
+      const kinds = readFileSync(`${process.env.BATON_SOURCE}/manager/service/status/kinds.h`, "utf8");
+      const runbooks = kinds.match(/[\w-]+(?="},)/g) ?? [];
       assert.ok(runbooks.length > 10);
       for (const name of runbooks) assert.ok(has(`runbooks/${name}`), name);
     }));

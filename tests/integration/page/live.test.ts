@@ -174,8 +174,7 @@ suite("the live page", () => {
     }
   });
 
-  test("with three copies, tasks wait for a shard without a majority and not for a manager", async (page) => {
-    const needs = region(page, "Needs attention");
+  test("with three copies, each shard shows its copies", async (page) => {
     const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3, shardsDegraded: 2 };
     const { managers } = await cluster.call<{ managers: Manager[] }>("GET", "/managers");
     Object.assign(managers[0] ?? {}, { up: false, waiting: 5 });
@@ -197,61 +196,14 @@ suite("the live page", () => {
     await page.route("**/api/v1/center", (route) => route.fulfill({ json: center }));
     await page.route("**/api/v1/managers", (route) => route.fulfill({ json: { managers } }));
     await page.route("**/api/v1/shards", (route) => route.fulfill({ json: { shards: [shard] } }));
-    await open(page, "overview");
-    await sees(needs, /Manager m1 has been unreachable.*2 shards have a missing or unhealthy copy/s);
-    assert.doesNotMatch(await needs.innerText(), /wait for it\./);
-    center.shardsUnavailable = 1;
-    await sees(needs, "1 shard has no majority");
-    const info = { ...(await cluster.call<object>("GET", "/info")), refusesTasks: true };
-    await page.route("**/api/v1/info", (route) => route.fulfill({ json: info }));
-    await sees(needs, "Manager m1 takes no new tasks.");
-
     await open(page, "cluster");
     await sees(page.getByRole("table", { name: "Shards" }), /degraded.*m1.*down.*12.*m2.*Leader.*m3.*Standby/s);
     await page.setViewportSize({ width: 390, height: 844 });
     await assertFits(page, "three copies");
     await assertAccessible(page, "three copies");
-
-    await open(page, "overview");
-    Object.assign(info, { centerAwayFor: 1 });
-    await sees(needs, "This manager accepts no new tasks.");
-    info.refusesTasks = false;
-    await sees(needs, "New tasks are still accepted.");
   });
 
-  test("a restored cluster needs attention while it is smaller than at the backup, or on hold", async (page) => {
-    const needs = region(page, "Needs attention");
-    const center = {
-      ...(await cluster.call<Center>("GET", "/center")),
-      missingCopies: 2,
-      missingCenters: 4,
-      restoreHold: true,
-    };
-    await page.route("**/api/v1/center", (route) => route.fulfill({ json: center }));
-    await open(page, "overview");
-    await sees(needs, /fewer copies.*1 instead of 3.*fewer centers.*1 instead of 5.*on hold.*baton backup release/s);
-    Object.assign(center, { missingCopies: 0, missingCenters: 0 });
-    await page.reload();
-    await sees(needs, "on hold since the restore");
-    assert.doesNotMatch(await needs.innerText(), /fewer/);
-  });
-
-  test("a center that is short of memory needs attention before tasks are refused, and while they are", async (page) => {
-    const needs = region(page, "Needs attention");
-    const center = {
-      ...(await cluster.call<Center>("GET", "/center")),
-      memoryWarning: "center 'c2' is short of memory: add workers",
-    };
-    await page.route("**/api/v1/center", (route) => route.fulfill({ json: center }));
-    await open(page, "overview");
-    await sees(needs, /may soon be refused.*'c2' is short of memory: add workers/s);
-    center.memoryRefusing = true;
-    await page.reload();
-    await sees(needs, /New tasks are refused until.*add workers/s);
-  });
-
-  test("a drain, its moves, zones and the last backup are shown, and only an old backup is trouble", async (page) => {
-    const needs = region(page, "Needs attention");
+  test("a drain, its moves, zones and the last backup are shown", async (page) => {
     const center = { ...(await cluster.call<Center>("GET", "/center")), replicas: 3 };
     const { managers } = await cluster.call<{ managers: [Manager] }>("GET", "/managers");
     const target: Manager = { ...managers[0], name: "m4" };
@@ -279,10 +231,6 @@ suite("the live page", () => {
     for (const [path, json] of Object.entries({ center, managers: { managers }, shards: { shards: [shard] } })) {
       await page.route(`**/api/v1/${path}`, (route) => route.fulfill({ json }));
     }
-    await open(page, "overview");
-    await sees(needs, /Manager m1 is being drained\..*its data is moving/s);
-    assert.doesNotMatch(await needs.innerText(), /sealed|unhealthy|backup/);
-
     await open(page, "cluster");
     await sees(page.getByRole("table", { name: "Managers" }), /m1.*draining.*north/s);
     await sees(page.getByRole("table", { name: "Shards" }), /m2 \(south\).*from m1 to m4\s+40 %.*share a zone/s);
@@ -296,24 +244,6 @@ suite("the live page", () => {
     await page.setViewportSize({ width: 390, height: 844 });
     await assertFits(page, "a drain");
     await assertAccessible(page, "a drain");
-
-    center.replicas = 1;
-    await open(page, "overview");
-    await page.reload();
-    await sees(needs, "its data is moving");
-    target.problems = ["disk full"];
-    const info = { ...(await cluster.call<object>("GET", "/info")), refusesTasks: true };
-    await page.route("**/api/v1/info", (route) => route.fulfill({ json: info }));
-    await page.reload();
-    await sees(needs, /m1 takes no new tasks.*drain m1 --cancel.*The drain is waiting.*drain m1 --wait/s);
-    info.refusesTasks = false;
-    target.problems = [];
-    await open(page, "cluster");
-
-    Object.assign(managers[0], { drain: "drained", up: false });
-    await open(page, "overview");
-    await sees(needs, /The last backup is 2 d.*Manager m1 is drained/s);
-    assert.doesNotMatch(await needs.innerText(), /unreachable/);
   });
 
   // The last one, since it leaves three centers.
@@ -364,15 +294,11 @@ suite("the live page", () => {
     await centers.waitFor();
     assert.equal(await page.locator(".placeholder:visible").count(), 0);
     await page.goBack();
-    await page.clock.setFixedTime(Date.now());
     for (const name of [first, second]) await cluster.order("start", name);
     await sees(events, "A leading center answers again");
     await page.getByText("follows").nth(1).waitFor();
-    await needs.getByRole("listitem").first().waitFor();
-    assert.doesNotMatch(await needs.innerText(), /center/i);
-    assert.doesNotMatch(await needs.innerText(), passedOver);
-    await page.clock.setFixedTime(Date.now() + 6000);
     await sees(needs, passedOver);
+    assert.doesNotMatch(await needs.innerText(), /center/i);
     assert.doesNotMatch(await events.innerText(), /Center is/);
   });
 });

@@ -1,11 +1,11 @@
 // The operator's question, in the situations that raise it: is work getting done, and if not, what is in the way?
 import assert from "node:assert/strict";
 import type { Locator, Page } from "playwright-core";
-import type { Manager, Past, Queue, Settings, Task } from "../../../web/src/api/types.ts";
+import type { Past, Queue, Settings, Task } from "../../../web/src/api/types.ts";
 import { isYounger, perSecond, quietFor, rate } from "../../../web/src/live/rate.ts";
 import { assertAccessible } from "./checks.ts";
 import { until } from "./cluster.ts";
-import { cluster, open, press, region, row, sees, suite, test } from "./suite.ts";
+import { cluster, open, press, region, row, sees, suite, test, warnOf } from "./suite.ts";
 
 const needs = (page: Page) => region(page, "Needs attention");
 const figure = (page: Page, name: string) => page.locator(".figures > div", { has: page.getByRole("img", { name }) });
@@ -110,7 +110,7 @@ suite("the operator's page", () => {
     await cluster.order("agent", "sender", "m2", "-q", "mail");
     await cluster.create("mail", 5, { taskType: "SHELL", payload: "echo no route to host >&2; exit 1" });
     await open(page, "overview");
-    const failing = "mail: 5 tasks are retrying; all recent attempts failed: exit code 1: no route to host";
+    const failing = "SHELL in mail: 5 tasks are retrying; all recent attempts failed: exit code 1: no route to host";
     await assertOrder(page, failing, "4 dead tasks in old");
     await sees(needs(page), "Pause the queue");
     await sees(figure(page, "Failing"), "1 queue");
@@ -150,7 +150,7 @@ suite("the operator's page", () => {
     await sees(needs(page), "mixed: the latest failure: timeout");
   });
 
-  test("a stopped or slow queue has one item with its cause, and a busy one has none", async (page) => {
+  test("a stopped or slow queue is marked in the list, and has its warning in its own view", async (page) => {
     const failures = { failuresInARow: 190, lastFailure: { reason: "given back", age: 0 } };
     const keyed = await queueLike("keyed", { flow: "slow", claimed: 1, blocked: 9 }, "order_key", "task 16 is <dead>");
     const queues = [
@@ -161,84 +161,38 @@ suite("the operator's page", () => {
       await queueLike("unsure", { flow: "stopped", held: 1 }, "decision", "a person decides"),
     ];
     await answerWith(page, { queues: { queues }, "queues/keyed": keyed, workers: { workers: [] } });
+    await warnOf(
+      page,
+      { kind: "queue_stopped", text: "Queue nacked has stopped.", facts: { queue: "nacked" } },
+      { kind: "queue_slow", text: "Queue keyed is slow.", advice: "Task 16 is <dead>.", facts: { queue: "keyed" } },
+    );
     await open(page, "overview");
-    await sees(needs(page), /Queue keyed is slow.*1 min 15 s.*Its oldest task: Task 16 is <dead>/);
-    await sees(needs(page), /Queue nacked has stopped.*given back/);
-    for (const { name, flow } of queues)
-      assert.equal(await needs(page).locator("li", { hasText: name }).count(), flow === "busy" ? 0 : 1, name);
-    assert.doesNotMatch(await needs(page).innerText(), /All work|No worker/);
     await sees(figure(page, "Failing"), "3 queues");
     await open(page, "queues");
     assert.match(await row(page, "unsure").innerText(), /stopped.*A person decides/s);
     await sees(row(page, "lengthy"), "busy");
     await open(page, "queues/keyed");
     await sees(needs(page), "Task 16 is <dead>");
+    assert.doesNotMatch(await needs(page).innerText(), /nacked/);
   });
 
-  test("a sick manager is listed once with its runbook, and one that waits to lead is listed too", async (page) => {
-    const [model] = (await cluster.call<{ managers: Manager[] }>("GET", "/managers")).managers;
-    const problems = { full: ["disk full"], slow: ["disk slow"], cut: ["cannot reach well"], back: [], well: [] };
-    const managers = Object.entries(problems).map(([name, problems]) => ({
-      ...model,
-      name,
-      problems,
-      up: name !== "cut",
-    }));
-    const shards = managers.map(({ name }, shard) => ({ shard, owner: name, leader: "well", copies: [] }));
-    const center = { ...(await cluster.call<object>("GET", "/center")), replicas: 3 };
-    await answerWith(page, { center, managers: { managers }, shards: { shards } });
-    await open(page, "overview");
-    await sees(needs(page), "Manager back stores no new tasks until it leads its shard again.");
-    assert.doesNotMatch(await needs(page).innerText(), /Manager (full|slow|cut|well)/);
-    for (const [hasText, runbook] of Object.entries({
-      "full: disk full": "disk-full",
-      "slow: disk slow": "slow-cluster",
-      "cut: cannot reach well": "manager-down",
-    })) {
-      const link = needs(page).locator("li", { hasText }).getByRole("link", { name: "Runbook" });
-      assert.equal(await link.getAttribute("href"), `docs/runbooks/${runbook}.html`);
-    }
-  });
-
-  test("a stopped queue is seen on a later page of the list", async (page) => {
-    const last = await queueLike("last", { flow: "stopped", held: 1 }, "decision", "a person decides");
-    await page.route(/\/api\/v1\/queues\?/, (route) =>
-      route.fulfill({
-        json: route.request().url().includes("cursor=") ? { queues: [last] } : { queues: [], next: "l" },
-      }),
+  test("a warning has its runbook, and is translated unless its kind is new to the page", async (page) => {
+    const facts = { host: "h3", managers: "m3", centers: "c3", seconds: 124, degraded: 3, tolerates: 0 };
+    await warnOf(
+      page,
+      { kind: "host_down", text: "Host h3 is down.", advice: "Check it.", runbook: "manager-down", facts },
+      { kind: "of_tomorrow", text: "Something <new> is wrong." },
     );
     await open(page, "overview");
-    await sees(needs(page), "Queue last has stopped");
-  });
-
-  test("if all work has stopped, the first item says so, and none says that it goes on", async (page) => {
-    const { managers } = await cluster.call<{ managers: Manager[] }>("GET", "/managers");
-    const center = { ...(await cluster.call<object>("GET", "/center")), voters: 3, tolerates: 0 };
-    const past = { ...(await cluster.call<Past>("GET", "/past")), done: [0] };
-    const answers = {
-      past,
-      center,
-      centers: { centers: [{ name: "c1", role: "voter", state: "down" }] },
-      managers: { managers: managers.map((one) => ({ ...one, up: one.name === "m1" })) },
-      workers: { workers: [] },
-      queues: { queues: [await queueLike("stuck", { flow: "stopped", held: 1, quarantined: 1 })] },
-    };
-    await answerWith(page, answers);
-    const firstIs = async (text: string) => {
-      await page.clock.fastForward(5000);
-      await sees(needs(page).getByRole("listitem").first(), text);
-      await sees(needs(page), "Center c1 is down.");
-      assert.doesNotMatch(await needs(page).innerText(), /goes on|as usual|others run/);
-    };
-    await page.clock.install();
-    await open(page, "overview");
-    await firstIs("All work has stopped.");
-    past.done = [1];
-    await firstIs("has been unreachable");
-    Object.assign(center, { replicas: 3, shardsUnavailable: 3, claimed: 0 });
-    await firstIs("3 shards have no majority");
-    past.done = [1, 0, 0];
-    await firstIs("All work has stopped.");
+    await assertOrder(page, "Host h3 is down.", "Something <new> is wrong.");
+    const runbook = needs(page).getByRole("link", { name: "Runbook" });
+    assert.equal(await runbook.getAttribute("href"), "docs/runbooks/manager-down.html");
+    await page.getByLabel("Language").selectOption("de");
+    await sees(
+      page,
+      /Seit 2 Min. 04 s ist Host h3 nicht erreichbar.*Manager m3, Center c3.*Bei 3 Shards.*Kein weiteres/s,
+    );
+    await sees(page, "Something <new> is wrong.");
   });
 
   test("the busiest queues, topics and exchanges show rates", async (page) => {
@@ -331,15 +285,10 @@ suite("the operator's page", () => {
     assert.match(await row(page, id).locator("time").innerText(), /^\d+ s/);
   });
 
-  test("a dropped write and an unfinished upgrade are told", async (page) => {
+  test("a dropped write and an older center are told", async (page) => {
     await cluster.order("drop", "m1");
-    await page.route("**/api/v1/center", async (route) => {
-      const center = await cluster.call<object>("GET", "/center");
-      await route.fulfill({ json: { ...center, featureLevel: 5, final: false } });
-    });
     await open(page, "overview");
-    await assertOrder(page, "Manager m1 dropped 1 unfinished write", "The upgrade is not finished.");
-    await sees(needs(page), "baton center finalize");
+    await sees(needs(page), "Manager m1 dropped 1 unfinished write");
     await page.route("**/api/v1/past*", (route) =>
       route.fulfill({ status: 501, contentType: "application/problem+json", json: { code: "unsupported_version" } }),
     );

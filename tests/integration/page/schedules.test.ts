@@ -4,7 +4,7 @@ import type { Page } from "playwright-core";
 import type { Schedule } from "../../../web/src/api/types.ts";
 import { assertAccessible, assertFits } from "./checks.ts";
 import { until } from "./cluster.ts";
-import { cluster, open, press, region, row, sees, suite, test } from "./suite.ts";
+import { cluster, open, press, region, row, sees, suite, test, warnOf } from "./suite.ts";
 
 const HOSTILE = "<img/src=x/onerror=alert(1)>";
 const LIST = /\/api\/v1\/schedules\?/;
@@ -111,10 +111,10 @@ suite("schedules on the page", () => {
       }),
     );
     await page.route(`**/api/v1/${pathOf(name)}`, (route) => route.fulfill({ json: { ...late, runs: [] } }));
-    await page.clock.install();
+    const text = `Schedule ${name} is overdue by 2 h 30 min.`;
+    await warnOf(page, { kind: "schedule_overdue", text, advice: HOSTILE, facts: { schedule: name } });
     await open(page, "overview");
     const need = region(page, "Needs attention").locator("li", { hasText: `${name} is overdue by 2 h` });
-    await page.clock.fastForward(10_000);
     await sees(need, HOSTILE);
     await need.locator("a[href^='#/']").click();
     await sees(page, /had reached Jun \d+, 2041.* went on from Jun \d+, 2021/);

@@ -66,6 +66,13 @@ export async function withPage(options: BrowserContextOptions, body: (page: Page
   }
 }
 
+/** Replaces the manager's report. The rules behind it are tested in tests/unit/manager/service/status_rules_test.cc. */
+export async function warnOf(page: Page, ...warnings: object[]): Promise<void> {
+  const all = warnings.map((warning) => ({ severity: "warning", facts: {}, ...warning }));
+  const json = { warnings: all, moreWarnings: 0, partial: false, totals: {} };
+  await page.route("**/api/v1/status", (route) => route.fulfill({ json }));
+}
+
 /** Goes to a view, and waits until it has its data and hears events. */
 export async function open(page: Page, view: string): Promise<void> {
   await page.goto(`${cluster.address}/#/${view}`);
