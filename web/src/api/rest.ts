@@ -119,6 +119,7 @@ export const api = {
   logOut: () => request(apiUrl("/logout"), { method: "POST" }),
 
   info: () => get<Info>("/info"),
+  status: () => get<Answers["/status"]>("/status"),
   past: (queue: string | undefined, span: Span) => get<Past>("/past", { queue, span }),
   center: () => get<Center>("/center"),
   centers: async (evenWithoutLeader?: "true") =>

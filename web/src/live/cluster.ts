@@ -62,15 +62,6 @@ export const center = computed((): Answer<Center> => {
   return { ...asked.value, error: lacksRight ? undefined : error };
 });
 
-/** When the latest outage that this page has seen ended. */
-export let backSince = 0;
-effect(() => {
-  if (!center.value.error) return;
-  return () => {
-    backSince = Date.now();
-  };
-});
-
 /** As last heard: it stays so when the page's own manager is lost too. */
 export const centerIsAway = () => suspended.value || center.value.error instanceof Refusal;
 
