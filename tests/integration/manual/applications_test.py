@@ -32,6 +32,12 @@ def test_a_failing_task_dies_and_is_redriven():
 
 
 @pytest.mark.slow
+def test_an_application_shows_its_functions_errors_and_a_customers_task():
+    with Reader("docs/guides/inspecting.md") as reader:
+        reader.follow()
+
+
+@pytest.mark.slow
 def test_a_payment_is_booked_once_and_a_crash_is_held():
     with Reader("docs/guides/running-once.md") as reader:
         reader.leave_to("exactly_once/chaos_test.py", "Test your handler under chaos", blocks=3)
