@@ -130,7 +130,9 @@ void ListQueries::list_tasks(const v1::TaskList& query, const Caller& caller,
   const TaskPage& page = found.value();
   const std::vector<ManagerView> managers = ledger().managers(/*removed_too=*/true);
   for (const TaskView& task : page.tasks) {
-    encode_view(TaskView(task).after(host_.since_entry()), manager_of(task.task, managers),
+    TaskView shown = task;
+    if (shown.deleted) shown.payload_kept = false;
+    encode_view(std::move(shown).after(host_.since_entry()), manager_of(task.task, managers),
                 answer.mutable_tasks()->add_task());
   }
   answer.mutable_tasks()->set_next(page.next);

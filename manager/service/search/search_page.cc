@@ -252,7 +252,9 @@ void SearchPage::take_step(Lane& lane, const v1::PeerSearched& found, const v1::
   for (const v1::SearchHit& hit : found.hit()) {
     if (task == listed.task().end() || TaskId(task->task()).offset() != Offset(hit.offset()))
       continue;
-    lane.hits.push_back({*task++, hit.searched() - counted});
+    const v1::TaskInfo& info = *task++;
+    if (!info.payload_kept()) continue;  // The payload is deleted, and only waits to be collected.
+    lane.hits.push_back({info, hit.searched() - counted});
     counted = hit.searched() + 1;
   }
   lane.then = Offset(found.before());

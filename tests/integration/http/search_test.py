@@ -57,6 +57,16 @@ def test_tasks_are_found_by_nested_fields_and_headers_at_any_manager(doors):
     assert last["search"] | {"backTo": ""} == {"searched": 4, "percent": 100, "backTo": "", "partial": False, "unreachableShards": []}
 
 
+def test_a_done_task_is_found_only_if_its_queue_keeps_the_payload(doors):
+    a, b = doors
+    a("PATCH /queues/forgets", {"keep": "results"})
+    tasks = [a.make(queue, payload={"email": "done@example.com", "text": text})
+             for queue, text in (("keeps", ""), ("keeps", "x" * 4096), ("forgets", ""))]
+    for queue in ("keeps", "keeps", "forgets"):
+        a(f"POST {a.claim(queue)['url']}/complete", {"result": "null"})
+    assert search(b, "email=done@example.com") == {tasks[0]}
+
+
 def test_the_other_filters_of_a_list_hold_too(doors):
     a, b = doors
     dead = a.make("bills", payload={"bill": 1}, taskType="charge")
