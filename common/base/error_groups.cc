@@ -67,6 +67,9 @@ Result<ErrorGroupId> parse_error_group_id(std::string_view text) {
 }
 
 void ErrorGroups::add(const TaskInfo& task, WallTime now) {
+  if (task.death_stamp != 0 && began_ == 0)
+    began_ = task.death_stamp + static_cast<std::uint64_t>(task.dead_for.count());
+  if (task.death_stamp > began_) return;
   const WallTime died =
       task.death_stamp == 0 ? task.created : WallTime{now.ms - task.dead_for.count()};
   const std::uint64_t key = error_key_of(task);

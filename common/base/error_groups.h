@@ -48,7 +48,8 @@ struct ErrorGroup {
 
 class ErrorGroups {
  public:
-  // Add dead tasks newest first. `now` is when the task was read.
+  // Add dead tasks newest first. `now` is when the task was read. A task that has died since the first one
+  // was read is ignored, because the earlier pages lack such tasks, and the id would cover those too.
   void add(const TaskInfo& task, WallTime now);
   [[nodiscard]] std::size_t size() const { return groups_.size(); }
   // Returns up to `count` groups, the largest first. `is_whole` says that no older task was left out.
@@ -56,6 +57,7 @@ class ErrorGroups {
 
  private:
   std::map<std::uint64_t, ErrorGroup> groups_;  // by key
+  std::uint64_t began_ = 0;  // The death stamp of the moment at which the first page was read.
 };
 
 }  // namespace baton::client

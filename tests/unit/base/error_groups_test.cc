@@ -97,6 +97,17 @@ TEST_CASE("a group's id covers the tasks that were counted, and no others") {
   CHECK_FALSE(id.covers(old));
 }
 
+TEST_CASE("a task that dies between two pages of the list does not widen its group's id") {
+  ErrorGroups groups;
+  groups.add(dead_task(20, "no row 1"), kNow);  // The first page is read at 1000.
+  TaskInfo late = dead_task(10, "no row 2");
+  late.death_stamp = 1002;
+  groups.add(late, kNow);
+  const ErrorGroupId id = groups.largest(1, true).at(0).id;
+  CHECK(id.count == 1);
+  CHECK_FALSE(id.covers(dead_task(1001, "no row 3")));
+}
+
 TEST_CASE("a group's id must be whole") {
   for (const char* text :
        {"", "abc", "abc-4", "abc-4-", "abc-0-5", "abc-x-5", "a-1-2-3-4-5", "a b-1-2"})
