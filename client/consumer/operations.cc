@@ -57,6 +57,7 @@ PendingOperation ack_operation(std::string&& result, AckOptions&& options,
 }
 
 PendingOperation nack_operation(std::string reason, NackOptions options, OperationCallback done) {
+  if (reason.empty()) reason = options.fingerprint;  // The ledger keeps the two only together.
   reason.resize(utf8_cut(reason, kReasonBytesMax).size());
   return {{.kind = OperationKind::kNack,
            .delay = options.delay,

@@ -34,7 +34,7 @@ def found(api, query):
 
 
 def test_dead_tasks_are_grouped_by_function_and_fingerprint_or_else_by_their_reason(a, b):
-    refused = [die(a, "grouped", reason, fingerprint="Refused 550 in deliver") for reason in ("no ada", "no bob", "no eve")]
+    refused = [die(a, "grouped", reason, fingerprint="Refused 550 in deliver") for reason in ("no ada", "no bob", "")]
     for reason in ("HTTP 404 for ada@a.example", "HTTP 404 for bob@b.example", "HTTP 503 for ada@a.example"):
         die(a, "grouped", reason)
     die(a, "grouped", "no ada", "remind", fingerprint="Refused 550 in deliver")
