@@ -179,9 +179,9 @@ void ListQueries::list_consumers(const v1::ConsumerList& query, const Caller& ca
     baton::to_wire(consumer, row);
     // The ledger has limited the page without knowing of the profiles.
     bytes += row->ByteSizeLong();
-    if (bytes <= kPageBytesForClients || query.agents_only()) continue;
+    if (bytes <= kPageBytesForClients) continue;
     shown.mutable_consumer()->RemoveLast();
-    return shown.set_next(to_string(consumer.session));
+    return shown.set_next(query.agents_only() ? consumer.name : to_string(consumer.session));
   }
 }
 
