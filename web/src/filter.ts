@@ -15,6 +15,7 @@ const PARAMETERS = new Map([
   ["name:", "name"],
   ["reason:", "reason"],
   ["like:", "reasonLike"],
+  ["group:", "group"],
   ["age>", "olderThan"],
   ["age<", "newerThan"],
   ["order:", "orderKey"],

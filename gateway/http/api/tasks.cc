@@ -7,6 +7,7 @@
 #include "client/admin/migration.h"
 #include "client/admin/state_choice.h"
 #include "client/admin/task_search.h"
+#include "common/base/error_groups.h"
 #include "common/base/field_match.h"
 #include "common/base/limits.h"
 #include "common/base/text/base64.h"
@@ -331,6 +332,10 @@ Status list_tasks(Call& call) {
   if (const Field* where = call.fields.find("where", /*as_list=*/true))
     filter.where = call.fields.judged("where", parse_where(*where)).value_or(filter.where);
   const std::vector<std::string> statuses = read_states(call.fields, filter);
+  std::optional<client::ErrorGroupId> group;
+  if (const auto id = call.fields.word("group"))
+    group = call.fields.judged("group", client::parse_error_group_id(*id));
+  if (group && filter.states.empty()) filter.states = {TaskState::kDead};
   const Paging paging(call.fields);
   const std::uint32_t preview = call.fields.number("preview", 1, kPreviewBytesMax).value_or(0);
   if (preview != 0 && paging.limit > kPreviewTasksMax)
@@ -348,13 +353,15 @@ Status list_tasks(Call& call) {
     reply.cluster.admin().list_tasks(queue, TaskState::kNone, filter, limit, cursor, timeout,
                                      std::move(done));
   };
-  if (statuses.empty()) {
+  const auto keeps = [statuses, group](const client::TaskInfo& task) {
+    return (statuses.empty() || has_status(statuses, task)) &&
+           (!group || (task.state == TaskState::kDead && group->covers(task)));
+  };
+  if (statuses.empty() && !group) {
     read(paging.limit, paging.cursor, kAskTimeout, on_page);
   } else {
-    client::search_tasks(
-        call.reply.cluster.loop,
-        {paging.limit, kAskTimeout, on_page, read, std::bind_front(has_status, statuses)},
-        paging.cursor);
+    client::search_tasks(call.reply.cluster.loop, {paging.limit, kAskTimeout, on_page, read, keeps},
+                         paging.cursor);
   }
   return {};
 }

@@ -55,6 +55,7 @@ def test_an_action_on_a_group_takes_exactly_the_tasks_that_were_shown(a, b):
     group = a("GET /dead/groups?queue=shown")["groups"][0]["group"]
     a(f"POST /tasks/{older}/run-now")
     later = [fail(a, "shown", "no row 8"), die(a, "shown", "no row 9")]
+    assert [task["taskId"] for task in b(f"GET /tasks?group={group}")["tasks"]] == shown[::-1]
     assert_has_fields(b("POST /dead/redrive", {"group": group, "dryRun": True}), {"matched": 3, "changed": 0})
     a(f"POST /tasks/{shown[0]}/redrive")
     fail(a, "shown", "no row 0")

@@ -20,13 +20,8 @@ import { number } from "../words/format";
 /** The rest of the id changes with the group's tasks. */
 const keyOf = ({ group }: ErrorGroup) => group.replace(/-.*/, "");
 
-/** No filter knows groups, so the list may have further tasks. Reasons that vary are matched by their first words. */
-function toTasksOf({ queue, type = "", fingerprint, reason, varies }: ErrorGroup): string {
-  // The packages begin a reason with the exception's class. Without a fingerprint, only numbers and ids vary.
-  const start = fingerprint ? /^[\w.]+(?=:)/.exec(reason)?.[0] : reason.replace(/\s*\S*\d.*/s, "");
-  const alike = varies ? term("reason", start ?? "") : term("like", reason);
-  return toTasks("state:dead", term("queue", queue), term("type", type), alike);
-}
+const toTasksOf = ({ queue, type = "", group }: ErrorGroup) =>
+  toTasks("state:dead", term("queue", queue), term("type", type), term("group", group));
 
 /** The example stays the same while it is open, although further tasks die. */
 function Traceback({ group }: { group: ErrorGroup }) {
