@@ -8,7 +8,8 @@ import { may, maySome } from "../live/caller";
 import { center, useManagers, useWorkers } from "../live/cluster";
 import { newsOf, usePoll } from "../live/poll";
 import { TaskLabel } from "../parts/state";
-import { explanationText, Section, TaskLink } from "../parts/text";
+import { Call } from "../parts/call";
+import { explanationText, Section } from "../parts/text";
 import { Picture } from "../picture/picture";
 import { words } from "../words";
 import { LatestEvents } from "./events";
@@ -34,7 +35,7 @@ function MadeTask({ id }: { id: string }) {
   });
   return (
     <li>
-      <TaskLink id={id} />
+      <Call taskId={id} />
       <span aria-live="polite">{data && <TaskLabel task={data} />}</span>
       <p class="muted">{data ? explanationText(data) : Boolean(center.value.error) && words().form.stored}</p>
     </li>
