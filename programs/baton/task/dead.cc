@@ -13,29 +13,18 @@
 namespace baton::commands {
 namespace {
 
-TaskListing dead_listing(Query& query, const ListFlags& flags) {
-  return flags.listing(client::TaskState::kDead, query.loop().wall_now());
-}
-
-void list_dead(Query& query, const ListFlags& flags, const PageFlags& pages) {
-  list_tasks(query, dead_listing(query, flags), pages);
-}
-
-void count_dead(Query& query, const ListFlags& flags, const PageFlags& pages) {
-  if (!query.is_for_person()) return list_reasons(query, dead_listing(query, flags), pages);
-  list_groups(query, dead_listing(query, flags), pages, {.ids = !flags.splits_groups()});
-}
-
 void add_list(Program& program, CLI::App& noun, const Program::CommandSpec& spec,
-              void (*list)(Query&, const ListFlags&, const PageFlags&)) {
+              void (*list)(Query&, const TaskListing&, const PageFlags&)) {
   struct Options {
     ListFlags flags;
     PageFlags pages;
   };
   auto options = std::make_shared<Options>();
   CLI::App& command = program.add_command(noun, spec, [options, list](CommonOptions common) {
-    return run_query(std::move(common),
-                     [&](Query& query) { list(query, options->flags, options->pages); });
+    return run_query(std::move(common), [&](Query& query) {
+      list(query, options->flags.listing(client::TaskState::kDead, query.loop().wall_now()),
+           options->pages);
+    });
   });
   options->flags.add_to(command, ListFlags::Use::kList);
   options->pages.add_to(command);
@@ -50,18 +39,17 @@ void add_dead(Program& program) {
             .summary = "List dead tasks, with the reason each one died.",
             .examples = "  baton dead ls -q mail\n"
                         "  baton dead ls -q mail --reason timeout --older-than 1d -o jsonl"},
-           list_dead);
+           list_tasks);
   add_dead_groups(program, noun);
   add_list(
       program, noun,
       {.name = "reasons",
        .summary =
            "Count dead tasks by queue and reason. Reasons that differ only in numbers are counted\n"
-           "together, but different exit codes are counted separately.\n"
-           "On a terminal, it shows the groups of `baton dead groups` instead.",
+           "together, but different exit codes are counted separately.",
        .examples = "  baton dead reasons\n"
                    "  baton dead reasons -q mail --older-than 1d -o jsonl"},
-      count_dead);
+      list_reasons);
   add_dead_show(program, noun);
   add_listed_action(
       program, noun,

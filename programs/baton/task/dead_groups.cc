@@ -14,6 +14,7 @@
 #include "common/base/text/plain_text.h"
 #include "programs/baton/kit/calls.h"
 #include "programs/baton/kit/info_json.h"
+#include "programs/baton/kit/list_flags.h"
 #include "programs/baton/kit/log_format.h"
 #include "programs/baton/kit/short_text.h"
 #include "programs/baton/kit/task_pager.h"
@@ -35,20 +36,20 @@ std::string traceback_in(const LogPage& log) {
 
 class GroupLister final : public TaskPager {
  public:
-  GroupLister(Query& query, TaskListing listing, std::uint64_t rows_max, GroupView view)
+  GroupLister(Query& query, TaskListing listing, std::uint64_t rows_max, bool tracebacks)
       : TaskPager(query, std::move(listing)),
         rows_max_(rows_max),
-        view_(view),
-        rows_(query.out(), query.format(), columns_of(view)) {}
+        tracebacks_(tracebacks),
+        rows_(query.out(), query.format(), columns()) {}
 
  private:
-  static std::vector<Column> columns_of(GroupView view) {
+  static std::vector<Column> columns() {
     return {{"count", "COUNT"},
             {.key = "type", .title = "FUNCTION", .cut_to = 20},
             {.key = "queue", .title = "QUEUE", .cut_to = 8},
             {"first", "FIRST"},
             {"last", "LAST"},
-            view.ids ? Column{"group", "GROUP"} : Column{"example", "EXAMPLE"},
+            {"group", "GROUP"},
             {.key = "error", .title = "ERROR", .cut_to = 30}};
   }
 
@@ -60,8 +61,8 @@ class GroupLister final : public TaskPager {
   void finish_rows(bool /*more_tasks*/, const std::function<void(bool)>& done) override {
     groups_ = all_.largest(rows_max_, /*is_whole=*/true);
     done_ = done;
-    if (view_.tracebacks && query().is_for_person()) return read_examples();
-    if (view_.tracebacks) return read_traceback(0);
+    if (tracebacks_ && query().is_for_person()) return read_examples();
+    if (tracebacks_) return read_traceback(0);
     for (const client::ErrorGroup& group : groups_) {
       Json row = json_of(group);
       const bool has_both = !group.fingerprint.empty() && !group.reason.empty();
@@ -137,16 +138,15 @@ class GroupLister final : public TaskPager {
 
   void say_what_follows() {
     query().out().flush();
-    if (query().is_for_person() && view_.ids && !groups_.empty()) {
-      if (!view_.tracebacks)
-        print_message("`baton dead groups --traceback` shows each error in full");
+    if (query().is_for_person() && !groups_.empty()) {
+      if (!tracebacks_) print_message("`baton dead groups --traceback` shows each error in full");
       print_message("`baton dead redrive --group GROUP` runs a group's tasks again");
     }
     done_(all_.size() > rows_max_);
   }
 
   const std::uint64_t rows_max_;
-  const GroupView view_;
+  const bool tracebacks_;
   RowWriter rows_;
   client::ErrorGroups all_;
   std::vector<client::ErrorGroup> groups_;  // Those that are shown.
@@ -157,17 +157,11 @@ class GroupLister final : public TaskPager {
 
 }  // namespace
 
-void list_groups(Query& query, TaskListing listing, const PageFlags& pages, GroupView view) {
-  listing.filter.newest_first = true;
-  query.own(std::make_unique<GroupLister>(query, std::move(listing), pages.rows_max(), view))
-      .start();
-}
-
 void add_dead_groups(Program& program, CLI::App& noun) {
   struct GroupFlags {
     ListFlags flags;
     PageFlags pages;
-    GroupView view;
+    bool tracebacks = false;
   };
   auto options = std::make_shared<GroupFlags>();
   CLI::App& command = program.add_command(
@@ -185,13 +179,17 @@ void add_dead_groups(Program& program, CLI::App& noun) {
                    "  baton dead groups -q mail -o jsonl | jq -r .group"},
       [options](CommonOptions common) {
         return run_query(std::move(common), [&](Query& query) {
-          list_groups(query,
-                      options->flags.listing(client::TaskState::kDead, query.loop().wall_now()),
-                      options->pages, options->view);
+          TaskListing listing =
+              options->flags.listing(client::TaskState::kDead, query.loop().wall_now());
+          listing.filter.newest_first = true;
+          query
+              .own(std::make_unique<GroupLister>(query, std::move(listing),
+                                                 options->pages.rows_max(), options->tracebacks))
+              .start();
         });
       });
   options->flags.add_queue_and_type_to(command, ListFlags::Use::kList);
-  command.add_flag("--traceback", options->view.tracebacks,
+  command.add_flag("--traceback", options->tracebacks,
                    "show each group in full, with the end of the log of the task that died last");
   options->pages.add_to(command);
 }

@@ -91,8 +91,6 @@ def test_a_group_is_redriven_without_the_task_that_died_after_it_was_shown(clust
     first, second = cluster.rows("dead", "groups", "-q", "groups")
     assert (first["count"], first["type"], first["fingerprint"], first["example"]) == (2, "charge", "Declined in charge", shown[1])
     assert (second["count"], second["reason"]) == (1, "HTTP 503") and first["first"] <= first["last"]
-    assert first["group"] in on_terminal(cluster, "dead", "reasons", "-q", "groups")
-    assert first["group"] not in on_terminal(cluster, "dead", "reasons", "-q", "groups", "--reason", "card")
     assert len(cluster.rows("dead", "reasons", "-q", "groups")) == 3
     assert cluster.task(shown[0])["fingerprint"] == "Declined in charge"
     assert "fingerprint" not in cluster.baton("task", "show", shown[0]) + cluster.baton("dead", "show", shown[0])
