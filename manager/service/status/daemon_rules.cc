@@ -222,13 +222,14 @@ void warn_of_centers(const Facts& facts, const std::map<std::string, Loss>& host
 }
 
 void warn_of_health(const char* role, const std::string& name, const v1::Health& health,
-                    Kind cut_off, Findings& found) {
+                    Kind cut_off, bool stops_sends, Findings& found) {
   const std::string problems = joined(problems_of(health), ", ");
   if (problems.empty()) return;
   const Kind of_disk = health.disk_full() ? Kind("disk_full") : Kind("disk_slow");
   const bool is_disk = health.disk_full() || health.disk_slow();
   found.add(is_disk ? of_disk : cut_off, name + ": " + problems)
       .advice(is_disk ? "" : "It is running. Check the network between the two.")
+      .critical_if(stops_sends && health.disk_full())
       .fact(role, name)
       .fact("problems", problems);
 }
@@ -280,9 +281,10 @@ void warn_of_outage(const Facts& facts, const Outage& outage, Findings& found) {
 
 void warn_of_daemons(const Facts& facts, Findings& found) {
   for (const v1::ManagerInfo& manager : facts.managers)
-    warn_of_health("manager", manager.name(), manager.health(), "manager_cut_off", found);
+    warn_of_health("manager", manager.name(), manager.health(), "manager_cut_off",
+                   facts.own.refuses_tasks && manager.name() == facts.own.name, found);
   for (const v1::CenterMember& center : facts.centers)
-    warn_of_health("center", center.name(), center.health(), "center_cut_off", found);
+    warn_of_health("center", center.name(), center.health(), "center_cut_off", false, found);
   const std::map<std::string, Loss> hosts = dead_hosts(facts);
   for (const auto& [host, loss] : hosts) warn_of_host(facts, host, loss, found);
   warn_of_managers(facts, hosts, found);

@@ -20,7 +20,7 @@ constexpr int kDeadPagesMax = 100;  // They may be short or empty.
 constexpr Duration kDeadTasksKept = std::chrono::minutes(1);
 // While tasks keep dying, this bounds the share of the center's time that reading them takes.
 constexpr Duration kPauseForDeadTask = std::chrono::milliseconds(1);
-constexpr std::size_t kDeadTasksWithoutPause = 1'000;
+constexpr std::size_t kDeadTasksWithoutPause = 100;
 
 template <class Row, class Rows>
 void append(std::vector<Row>& all, const Rows& page) {

@@ -34,7 +34,7 @@ std::size_t count_of(const client::StatusReport& report, client::Severity severi
 
 int exit_code_of_report(const client::StatusReport& report) {
   if (count_of(report, client::Severity::kCritical) > 0) return kFailed;
-  return count_of(report, client::Severity::kWarning) > 0 ? kPartlyDone : 0;
+  return report.partial || count_of(report, client::Severity::kWarning) > 0 ? kPartlyDone : 0;
 }
 
 const char* verdict_of(const client::StatusReport& report) {
@@ -87,7 +87,7 @@ std::string verdict_line(const client::StatusReport& report) {
   }
   if (report.more_warnings > 0) found.push_back(std::to_string(report.more_warnings) + " more");
   std::string line = "Needs attention";
-  if (exit_code_of_report(report) == 0)
+  if (count_of(report, client::Severity::kNote) == report.warnings.size())
     line = report.partial ? "No problem was found" : "All is well";
   return line + (found.empty() ? "" : ": " + joined(found, ", ")) +
          (report.partial ? ". Not everything could be examined." : ".");
@@ -233,13 +233,14 @@ void add_status(Program& program) {
            .summary =
                "Say whether all is well: the warnings, the totals, and the failing or busiest "
                "functions.",
-           .examples = "  baton status\n"
-                       "  baton status --all\n"
-                       "  baton status -o json | jq -r '.warnings[].kind'\n"
-                       "\n"
-                       "Exits with 0 if all is well or there are only notes, 8 if there are "
-                       "warnings, 1 if one is\n"
-                       "critical, and 5 if no manager answers."},
+           .examples =
+               "  baton status\n"
+               "  baton status --all\n"
+               "  baton status -o json | jq -r '.warnings[].kind'\n"
+               "\n"
+               "Exits with 0 if all is well or there are only notes, 8 if there are warnings or "
+               "the\n"
+               "report is partial, 1 if a warning is critical, and 5 if no manager answers."},
           [all](CommonOptions common) {
             return run_query(std::move(common), [&](Query& query) {
               query.own(std::make_unique<StatusScreen>(query, *all)).start();

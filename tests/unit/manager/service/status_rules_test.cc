@@ -167,6 +167,8 @@ TEST_CASE("status: each situation has its warnings, in the order of harm") {
        [](Facts& f) { f.shards[1].set_leader("m1"); f.managers[1].mutable_health()->set_disk_full(true); }},
       {"a center's disk is slow", "disk_slow", [](Facts& f) { f.centers[1].mutable_health()->set_disk_slow(true); }},
       {"a center is behind", "center_behind", [](Facts& f) { f.centers[1].set_state(v1::CENTER_BEHIND); }},
+      {"a center is doubtful", "center_doubtful", [](Facts& f) { f.centers[1].set_state(v1::CENTER_DOUBTFUL); }},
+      {"a center is cut off", "center_cut_off", [](Facts& f) { f.centers[1].mutable_health()->add_cannot_reach("c3"); }},
       {"two centers vote", "two_voters", [](Facts& f) { f.center.set_voters(2); }},
       {"memory is short", "memory_filling", [](Facts& f) { f.center.mutable_memory()->set_explanation("add workers"); }},
       {"memory is full", "memory_full", [](Facts& f) {
@@ -246,6 +248,28 @@ TEST_CASE("status: with one copy, the tasks that wait for a manager make its los
   CHECK(only_warning(facts).text ==
         "Manager m3 has been unreachable for 2 min 04 s. 1,204 tasks wait for it.");
   CHECK(only_warning(facts).severity == Severity::kCritical);
+}
+
+TEST_CASE("status: a full disk is critical once new tasks are refused for it") {
+  Facts facts = well(1);
+  facts.managers[0].mutable_health()->set_disk_full(true);
+  CHECK(only_warning(facts).severity == Severity::kWarning);
+  facts.own.refuses_tasks = true;
+  CHECK(only_warning(facts).severity == Severity::kCritical);
+  facts.outage.emplace(Outage{.away_for = 12s});
+  CHECK(only_warning(facts).text.ends_with("This manager accepts no new tasks."));
+}
+
+TEST_CASE("status: a drain says whether its data is moving, and how to end its refusals") {
+  Facts facts = well();
+  facts.managers[0].set_drain(v1::DRAIN_DRAINING);
+  CHECK(only_warning(facts).advice.contains("drain m1 --wait"));
+  facts.shards[2].set_moving_to("m2");
+  CHECK(only_warning(facts).advice.contains("its data is moving"));
+  facts.shards[2].set_state(v1::SHARD_UNAVAILABLE);
+  CHECK(only_warning(facts).advice.contains("The drain is waiting"));
+  facts.own.refuses_tasks = true;
+  CHECK(draft_report(facts).report.warnings.front().advice.contains("drain m1 --cancel"));
 }
 
 TEST_CASE("status: an outage is the only warning, and has no totals") {
