@@ -52,7 +52,7 @@ class Command(BaseCommand):  # type: ignore[misc]
         with suppress(BatonError):  # The worker reports such problems itself, and waits for a cluster that is down.
             for queue in flags.queue:
                 if not _keeps_payloads(backend, queue):
-                    self.stderr.write(f"warning: results in the queue {queue} cannot be read. Run `baton queue set {queue} --keep all`")
+                    self.stderr.write(f"warning: the queue {queue} may not keep results. Run `baton queue set {queue} --keep all`")
         connections.close_all()
         # A child process needs this path to find the package. It then restores the variable for the programs that tasks start.
         given = {"backend": flags.backend, "worker": flags.name, "command": [] if flags.single_process else self._command,
@@ -71,6 +71,6 @@ def _keeps_payloads(backend: Backend, queue: str) -> bool:
     except BatonError as error:
         if error.code != "not_found":
             raise
-        return True  # Only a queue that exists tells whether this cluster keeps small payloads.
+        return queue == "default"  # Whether another new queue keeps small payloads depends on the cluster's past.
     settings = shown["settings"]
     return bool(settings["keep"] == "all" or (settings["keep"] == "results" and settings.get("keepPayloadBytes")))
