@@ -174,6 +174,10 @@ suite("the application on the page", () => {
     await sees(group, /^2$/);
     await sees(row(page, "HttpError 503"), /^1$/);
     await assertSound(page, "dead");
+    await group.locator("a[data-state=dead]").click();
+    for (const task of shown) await row(page, task).waitFor();
+    assert.equal(await row(page, other).count(), 0);
+    await page.goBack();
     await press(group, "Redrive");
     const dialog = page.getByRole("dialog", { name: "Run 2 dead tasks again?" });
     await dialog.waitFor();
