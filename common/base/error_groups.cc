@@ -24,7 +24,8 @@ std::uint64_t error_key_of(const TaskInfo& task) {
   hash.add(task.queue);
   hash.add(task.type);
   hash.add(task.fingerprint);
-  if (task.fingerprint.empty()) hash.add(error_pattern(task.reason));
+  // Many exceptions have their status only in their message.
+  hash.add(task.fingerprint.empty() ? error_pattern(task.reason) : http_statuses_in(task.reason));
   return hash.value() >> 13;  // Ten digits.
 }
 

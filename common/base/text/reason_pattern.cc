@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "common/base/limits.h"
 #include "common/base/text/plain_text.h"
@@ -85,16 +86,44 @@ bool is_id(std::string_view word) {
 // As in "HTTP 503", "status code 404" or "404 Not Found".
 bool is_http_status(std::string_view before, std::string_view word, std::string_view rest) {
   constexpr std::array<std::string_view, 5> kBefore{"code", "error", "response", "returned", "got"};
-  constexpr std::array<std::string_view, 15> kPhrases{
-      " Bad ",     " Unauthorized", " Payment ", " Forbidden",    " Not ",
-      " Method",   " Conflict",     " Gone",     " Too ",         " Unprocessable",
-      " Internal", " Service ",     " Gateway ", " Client Error", " Server Error"};
+  constexpr std::array<std::string_view, 16> kPhrases{
+      " Bad ",     " Unauthorized", " Payment ",     " Forbidden",     " Not ",     " Method",
+      " Conflict", " Gone",         " Too ",         " Unprocessable", " Internal", " Service ",
+      " Gateway ", " Client Error", " Server Error", " error response"};
   const int number = word.size() == 3 ? parse_integer<int>(word).value_or(0) : 0;
-  if (number < 100 || number > 599) return false;
+  // Few numbers are statuses in use, so "returned 250 rows" splits no group.
+  if (number < 200 || number >= 600 || number % 100 > (number < 400 ? 8 : 31)) return false;
   const std::string lower = lower_case(before);
   return (lower.contains("http") && !is_address(before)) || lower.contains("status") ||
          std::ranges::contains(kBefore, lower) ||
          std::ranges::any_of(kPhrases, [&](auto phrase) { return rest.starts_with(phrase); });
+}
+
+struct ReadReason {
+  std::string statuses;
+  std::string plain;  // With a number in the place of each address and id.
+};
+
+ReadReason read_reason(std::string_view reason) {
+  constexpr std::string_view kBetweenWords = " \t\r\n\"'`<>()[]{},;=";
+  std::string statuses;
+  std::string plain;
+  std::string_view before;
+  while (!reason.empty()) {
+    std::string_view word = reason.substr(0, reason.find_first_of(kBetweenWords));
+    if (word.contains("://")) word = reason.substr(0, reason.find_first_of(" \t\r\n\"'<>)"));
+    word = word.substr(0, word.find_last_not_of(".:") + 1);
+    if (word.empty()) {
+      plain += reason.front();
+      reason.remove_prefix(1);
+      continue;
+    }
+    reason.remove_prefix(word.size());
+    if (is_http_status(before, word, reason)) statuses.append(word).append(" ");
+    plain += is_address(word) || is_id(word) ? "0" : word;
+    before = word;
+  }
+  return {std::move(statuses), std::move(plain)};
 }
 
 }  // namespace
@@ -137,25 +166,10 @@ std::string common_text(std::string_view pattern) {
 }
 
 std::string error_pattern(std::string_view reason) {
-  constexpr std::string_view kBetweenWords = " \t\r\n\"'`<>()[]{},;=";
-  std::string statuses;
-  std::string plain;
-  std::string_view before;
-  while (!reason.empty()) {
-    std::string_view word = reason.substr(0, reason.find_first_of(kBetweenWords));
-    if (word.contains("://")) word = reason.substr(0, reason.find_first_of(" \t\r\n\"'<>)"));
-    word = word.substr(0, word.find_last_not_of(".:") + 1);
-    if (word.empty()) {
-      plain += reason.front();
-      reason.remove_prefix(1);
-      continue;
-    }
-    reason.remove_prefix(word.size());
-    if (is_http_status(before, word, reason)) statuses.append(word).append(" ");
-    plain += is_address(word) || is_id(word) ? "0" : word;
-    before = word;
-  }
-  return statuses + reason_pattern(plain);
+  const ReadReason read = read_reason(reason);
+  return read.statuses + reason_pattern(read.plain);
 }
+
+std::string http_statuses_in(std::string_view reason) { return read_reason(reason).statuses; }
 
 }  // namespace baton

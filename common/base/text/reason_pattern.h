@@ -16,4 +16,7 @@ std::string common_text(std::string_view pattern);
 // Like reason_pattern(), but it also ignores addresses and ids, and keeps HTTP statuses apart.
 std::string error_pattern(std::string_view reason);
 
+// Returns the HTTP statuses that the reason names, each followed by a blank.
+std::string http_statuses_in(std::string_view reason);
+
 }  // namespace baton

@@ -78,6 +78,15 @@ TEST_CASE("a fingerprint replaces the reason, and each function has its own grou
   CHECK(group.last == WallTime{kNow.ms - 970});
 }
 
+TEST_CASE("a status that only the reason has splits the group of a fingerprint") {
+  ErrorGroups groups;
+  for (const char* reason :
+       {"upstream returned HTTP 404", "upstream returned HTTP 503", "too many 502 error responses",
+        "the query returned 250 rows", "the query returned 399 rows"})
+    groups.add(dead_task(20, reason, "UpstreamError in fetch"), kNow);
+  CHECK(groups.size() == 4);
+}
+
 TEST_CASE("a group's id covers the tasks that were counted, and no others") {
   TaskInfo old = dead_task(15, "no row 1");
   old.death_stamp = 0;
