@@ -39,6 +39,7 @@ test("a fingerprint has the class, the code and the function", async () => {
     ["HttpError 503", HttpError, { status: "fail", statusCode: 503 }],
     ["AxiosError 429", Error, { name: "AxiosError", code: "ERR_BAD_REQUEST", response: { status: 429 } }],
     ["Error 42P01", Error, { code: "42P01" }],
+    ["Error 2067", Error, { code: "ERR_SQLITE_ERROR", errcode: 2067 }],
     ["Error 550", Error, { code: "EENVELOPE", responseCode: 550 }],
     ["Error ECONNRESET", Error, { code: "ECONNRESET", errno: -104 }],
     ["TypeError ECONNREFUSED", TypeError, { cause: { code: "ECONNREFUSED" } }, "fetch failed"],

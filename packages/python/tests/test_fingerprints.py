@@ -63,6 +63,8 @@ def died(app, recorder):
 @pytest.mark.parametrize("error, label", [
     (KeyError("customer 4711"), "KeyError"),
     (Refused(status=404), "Refused 404"),
+    (Refused(sqlite_errorcode=5, sqlite_errorname="SQLITE_BUSY"), "Refused SQLITE_BUSY"),
+    (smtplib.SMTPRecipientsRefused({"ada@example.com": (450, b"Try later")}), "SMTPRecipientsRefused 450"),
     (Refused(status="fail", status_code=HTTPStatus.SERVICE_UNAVAILABLE), "Refused 503"),
     (Refused(response=Falsy(status_code=429)), "Refused 429"),
     (Refused(response={"Error": {"Code": "InvalidInstanceID.NotFound"}}), "Refused InvalidInstanceID.NotFound"),
@@ -100,7 +102,7 @@ def test_a_give_up_has_the_fingerprint_and_the_traceback_of_its_cause(died):
             raise GiveUp("refused") from error
 
     info = died(mail)
-    assert info["fingerprint"] == "SMTPRecipientsRefused in push"
+    assert info["fingerprint"] == "SMTPRecipientsRefused 550 in push"
     assert any(line.endswith("in push") for line in info["logs"]) and info["logs"][-1].endswith("GiveUp: refused")
 
 

@@ -216,7 +216,7 @@ def test_ordinary_exceptions_make_tasks_dead(shop):
     shop.put("/customers/198", email="other.name@example.invalid")
     await_condition(lambda: "other.name" in str(shop.look("/tasks?queue=mail&status=FAILED")), PATIENCE, "the second mail is dead")
     mails, = shop.look("/dead/groups?queue=mail")["groups"]
-    assert mails["fingerprint"] == "SMTPRecipientsRefused in deliver_mail" and mails["count"] >= 2
+    assert mails["fingerprint"] == "SMTPRecipientsRefused 550 in deliver_mail" and mails["count"] >= 2
     assert [group["fingerprint"] for group in shop.look("/dead/groups?queue=push")["groups"]] == ["HttpError 404 in sendPush"]
 
 

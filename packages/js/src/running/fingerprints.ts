@@ -15,7 +15,7 @@ const STATUSES = [
   "$metadata.httpStatusCode",
   "responseCode",
 ];
-const CODES = ["sqlstate", "code", "sqlState", "errno", "exitCode", "status"];
+const CODES = ["sqlstate", "errcode", "code", "sqlState", "errno", "exitCode", "status"];
 const NUMBER = /^-?[1-9]\d{0,4}$/;
 /** A number, an SQLSTATE, or words with at most one short number. An id or a key has more digits. */
 const CODE = /^(-?[1-9]\d{0,4}|[\dA-Z]{5}|[A-Za-z][A-Za-z_.-]{0,47}(\d{1,5}[A-Za-z_.-]{0,32})?)$/;

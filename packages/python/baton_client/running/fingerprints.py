@@ -20,10 +20,10 @@ from .masking import masked
 _BYTES_MAX = 200
 _CAUSES_MAX = 5
 _SAVED = "baton_fingerprint"
-_VAGUE = (BaseException, Exception, GiveUp, ChildFailed, TaskFailed, WaitTimedOut)
+_VAGUE = (BaseException, Exception, RuntimeError, GiveUp, ChildFailed, TaskFailed, WaitTimedOut)
 _STATUSES = ["status_code", "statusCode", "status", "http_status", "response.status_code", "response.status", "resp.status", "smtp_code"]
-_CODES = ["response.Error.Code", "sqlstate", "pgcode", "orig.sqlstate", "orig.pgcode", "code", "errno", "reason.errno", "returncode",
-          "status"]
+_CODES = ["response.Error.Code", "sqlstate", "pgcode", "orig.sqlstate", "orig.pgcode", "sqlite_errorname", "code", "errno", "reason.errno",
+          "returncode", "status"]
 _NUMBER = re.compile(r"-?[1-9][0-9]{0,4}")
 # A number, an SQLSTATE, or words with at most one short number. An id or a key has more digits.
 _CODE = re.compile(rf"{_NUMBER.pattern}|[0-9A-Z]{{5}}|[A-Za-z][A-Za-z_.-]{{0,47}}([0-9]{{1,5}}[A-Za-z_.-]{{0,32}})?")
@@ -69,6 +69,9 @@ def _code_of(error: BaseException | None) -> str:
     for _ in range(_CAUSES_MAX):
         if error is None:
             break
+        with suppress(Exception):  # smtplib has a code for each refused address.
+            if _NUMBER.fullmatch(text := str(max(code for code, _ in vars(error)["recipients"].values()))):
+                return text
         for paths, form in (_STATUSES, _NUMBER), (_CODES, _CODE):
             for path in paths:
                 if form.fullmatch(text := _text_at(error, path)):
