@@ -16,21 +16,6 @@ namespace {
 constexpr std::string_view kLeftOut = "\xe2\x80\xa6";  // U+2026
 constexpr std::string_view kMask = "***";
 
-// Returns true for a text such as "https://user:secret@host" or "user=ada&password=x".
-bool contains_secret(std::string_view text) {
-  for (std::string_view rest = text; rest.contains("://");) {
-    rest.remove_prefix(rest.find("://") + 3);
-    const std::string_view host = rest.substr(0, rest.find_first_of("/ "));
-    if (host.contains('@') && host.substr(0, host.rfind('@')).contains(':')) return true;
-  }
-  for (std::size_t sign = 0; (sign = text.find_first_of("=:")) != std::string_view::npos;) {
-    const std::string_view before = trimmed(text.substr(0, sign));
-    if (is_secret_name(before.substr(before.find_last_of(" ?&;,{") + 1))) return true;
-    text.remove_prefix(sign + 1);
-  }
-  return false;
-}
-
 // Copies JSON in a short form. Each write returns false once the text has ended or the room is used up.
 class ArgumentWriter {
  public:
@@ -141,6 +126,22 @@ std::string call_text(std::string_view type, std::optional<std::string_view> pay
   return visible(std::string(type) + "(" + arguments + ")");
 }
 
+bool contains_secret(std::string_view text) {
+  constexpr std::array<std::string_view, 3> kSigns{"Bearer ", "?key=", "&key="};
+  if (std::ranges::any_of(kSigns, [&](auto sign) { return text.contains(sign); })) return true;
+  for (std::string_view rest = text; rest.contains("://");) {
+    rest.remove_prefix(rest.find("://") + 3);
+    const std::string_view host = rest.substr(0, rest.find_first_of("/ "));
+    if (host.contains('@') && host.substr(0, host.rfind('@')).contains(':')) return true;
+  }
+  for (std::size_t sign = 0; (sign = text.find_first_of("=:")) != std::string_view::npos;) {
+    const std::string_view before = trimmed(text.substr(0, sign));
+    if (is_secret_name(before.substr(before.find_last_of(" ?&;,{") + 1))) return true;
+    text.remove_prefix(sign + 1);
+  }
+  return false;
+}
+
 bool is_secret_name(std::string_view name) {
   constexpr std::array<std::string_view, 14> kParts{
       "password", "passwd",     "passphrase", "secret",     "token",
@@ -163,7 +164,15 @@ bool is_secret_name(std::string_view name) {
   }
   letters = lower_case(letters);
   words = lower_case(words) + ' ';
-  return std::ranges::any_of(kParts, [&](auto part) { return letters.contains(part); }) ||
+  // "stripe_key" is a secret. A bare "key" and these are what people look for.
+  constexpr std::array<std::string_view, 12> kHarmlessKeys{
+      "",     "order",   "fair",   "idempotency", "routing", "cache", "partition",
+      "sort", "primary", "object", "file",        "s"};  // The last is that of "s3_key".
+  const bool is_key =
+      words.ends_with(" key ") && std::ranges::none_of(kHarmlessKeys, [&](auto kind) {
+        return letters == std::string(kind) + "key";
+      });
+  return is_key || std::ranges::any_of(kParts, [&](auto part) { return letters.contains(part); }) ||
          std::ranges::any_of(
              kWords, [&](auto word) { return words.contains(" " + std::string(word) + " "); });
 }

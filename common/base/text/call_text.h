@@ -20,5 +20,7 @@ std::string call_text(std::string_view type, std::optional<std::string_view> pay
 
 // Returns true for names such as "password", "api_key" or "X-Auth-Token".
 bool is_secret_name(std::string_view name);
+// Returns true for a text such as "https://user:secret@host", "user=ada&password=x" or "Bearer x".
+bool contains_secret(std::string_view text);
 
 }  // namespace baton

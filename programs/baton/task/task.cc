@@ -60,7 +60,11 @@ void put_headers(Query& query, Json& json, const std::string& headers) {
   if (has_names && query.format() != OutputFormat::kTable) json["named_headers"] = named;
   if (!as_lines) return;
   for (const auto& [name, value] : named.items())
-    json["header " + name] = is_secret_name(name) ? Json("***") : value;
+    json["header " + name] =
+        is_secret_name(name) ||
+                contains_secret(value.dump(-1, ' ', false, Json::error_handler_t::replace))
+            ? Json("***")
+            : value;
 }
 
 // The managers that have the headers and the result may be down. The rest is shown all the same.

@@ -44,9 +44,14 @@ TEST_CASE("secrets are masked, wherever they are") {
   CHECK(call_text("f", "{'password': 'x'}") == "f(…)");
   CHECK(call_text("f", R"({"url":"postgres://ada:x@db/shop"})") == "f(url=***)");
   CHECK(call_text("f", R"({"body":"{\"token\":\"x\"}"})") == "f(body=***)");
-  for (const char* name : {"dbPass", "X-Auth-Token", "client_secret", "cardNumber", "PIN"})
+  CHECK(call_text("f", R"([["Authorization","Bearer x"],"https://h/?key=x"])") ==
+        R"(f([["Authorization", ***], ***]))");
+  CHECK(contains_secret("{'user': 'ada', 'password': 'x'}"));
+  for (const char* name :
+       {"stripe_key", "signingKey", "dbPass", "X-Auth-Token", "client_secret", "cardNumber", "PIN"})
     CHECK(is_secret_name(name));
-  for (const char* name : {"author", "passenger", "shipping", "key", "customer"})
+  for (const char* name : {"author", "passenger", "shipping", "key", "idempotency_key", "s3_key",
+                           "monkey", "customer"})
     CHECK_FALSE(is_secret_name(name));
 }
 

@@ -3,16 +3,32 @@
 const PARTS =
   /password|passwd|passphrase|secret|token|apikey|accesskey|privatekey|credential|authorization|cookie|cardnumber|creditcard|sessionid/;
 const WORDS = ["pwd", "pass", "auth", "pin", "otp", "cvv", "cvc", "ssn", "jwt", "dsn"];
+const HARMLESS_KEYS = /^(|order|fair|idempotency|routing|cache|partition|sort|primary|object|file|s)key$/;
 const MASK = "***";
 
 function isSecretName(name: string): boolean {
   const words = name.split(/[^A-Za-z]|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase());
-  return PARTS.test(words.join("")) || words.some((word) => WORDS.includes(word));
+  const isKey = words.at(-1) === "key" && !HARMLESS_KEYS.test(words.join(""));
+  return isKey || PARTS.test(words.join("")) || words.some((word) => WORDS.includes(word));
 }
+
+const containsSecret = (text: string) =>
+  /Bearer |[?&]key=|:\/\/[^/ :]*:[^/ ]*@/.test(text) ||
+  text
+    .split(/[=:]/)
+    .slice(0, -1)
+    .some((before) =>
+      isSecretName(
+        before
+          .trim()
+          .split(/[ ?&;,{]/)
+          .at(-1) ?? "",
+      ),
+    );
 
 /** A text stays as it is, and anything else becomes JSON. */
 export function maskedText(name: string, value: unknown): string {
   if (isSecretName(name)) return MASK;
-  if (typeof value === "string") return value;
+  if (typeof value === "string") return containsSecret(value) ? MASK : value;
   return JSON.stringify(value, (key, inner) => (isSecretName(key) ? MASK : inner));
 }
