@@ -8,15 +8,46 @@
 #include "common/base/text/plain_text.h"
 
 namespace baton::client {
+namespace {
 
-Result<FieldMatch> parse_field_match(std::string_view text) {
+// Removes the blanks and byte order marks that come with copied text.
+std::string_view without_blanks(std::string_view text) {
+  for (std::size_t size = 0; std::exchange(size, text.size()) != text.size();) {
+    text = trimmed(text);
+    for (const std::string_view blank : {"\xef\xbb\xbf", "\xc2\xa0"}) {
+      if (text.starts_with(blank)) text.remove_prefix(blank.size());
+      if (text.ends_with(blank)) text.remove_suffix(blank.size());
+    }
+  }
+  return text;
+}
+
+// Returns the content of a text in one pair of straight or typographic quotes, and any other text as it is.
+std::string unquoted(std::string_view text) {
+  text = without_blanks(text);
+  JsonReader json(text);
+  if (std::string content; json.peek() == '"' && json.read_string(content) && json.expect_end())
+    return content;
+  using Quotes = std::pair<std::string_view, std::string_view>;
+  for (const auto& [open, close] :
+       {Quotes("'", "'"), Quotes("“", "”"), Quotes("‘", "’"), Quotes("„", "“")}) {
+    if (!text.starts_with(open)) continue;
+    const std::string_view rest = text.substr(open.size());
+    if (rest.ends_with(close) && rest.find(close) == rest.size() - close.size())
+      return std::string(rest.substr(0, rest.size() - close.size()));
+  }
+  return std::string(text);
+}
+
+}  // namespace
+
+Result<FieldMatch> parse_field_match(std::string_view typed) {
+  const std::string whole = unquoted(typed);
+  std::string_view text = whole;
   if (!text.contains('='))
     return not_a(text, "condition", "write FIELD=VALUE, such as customer=4711");
-  FieldMatch match{std::string(trimmed(take_until(text, '='))), {}};
-  if (text.starts_with('=')) text.remove_prefix(1);
-  JsonReader json(text);
-  if (json.peek() != '"' || !json.read_string(match.value) || !json.expect_end())
-    match.value = trimmed(text);
+  FieldMatch match{unquoted(take_until(text, '=')), {}};
+  match.value = unquoted(text.substr(text.starts_with('=') ? 1 : 0));
   BATON_RETURN_IF_ERROR(validate_field_matches({match}));
   return match;
 }

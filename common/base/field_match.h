@@ -12,7 +12,7 @@ namespace baton::client {
 
 inline constexpr std::size_t kFieldMatchesMax = 8;
 
-// Reads FIELD=VALUE. The value may be in double quotes, as a JSON string is.
+// Reads FIELD=VALUE. Each part, or the whole, may be in quotes. Double quotes take the escapes of JSON.
 Result<FieldMatch> parse_field_match(std::string_view text);
 Status validate_field_matches(const std::vector<FieldMatch>& matches);
 

@@ -49,7 +49,7 @@ function pairOf([, typedKey = "", quoted, plain = ""]: RegExpMatchArray): Pair |
   const key = typedKey.toLowerCase();
   const value = quoted?.replace(/\\(.)/gs, "$1") ?? plain;
   if (!value || plain.startsWith('"')) return undefined;
-  if (key.endsWith("=")) return [typedKey, value];
+  if (key.endsWith("=")) return [typedKey, quoted === undefined ? value.replace(/^['“‘„](.+)['”’“]$/s, "$1") : value];
   switch (key) {
     case "":
       return stateOf(key, plain) ?? ["name", value];

@@ -13,7 +13,9 @@ std::string read(std::string_view text) {
 
 TEST_CASE("a condition is read as people type it") {
   for (const char* text :
-       {"customer=4711", " customer = 4711 ", "customer==4711", "customer=\"4711\""})
+       {"customer=4711", " customer = 4711 ", "customer==4711", "customer='4711'",
+        "customer=“4711”", "\"customer\"=4711", "'customer'='4711'", "\"customer=4711\"",
+        "\uFEFFcustomer=4711\u00A0\r\n", "customer=\"4711\""})
     CHECK(read(text) == "customer|4711");
   CHECK(read("order.url=a?b=c") == "order.url|a?b=c");
   CHECK(read("name=\" Zo\\u00eb\"") == "name| Zoë");
