@@ -162,7 +162,9 @@ std::string partial_warning(const client::SearchProgress& search) {
   for (const ShardId shard : search.unreachable_shards)
     text += " " + std::to_string(shard.value()) + ",";
   text.pop_back();
-  return text + " could not be searched; see `baton shard ls`";
+  return text +
+         " could not be searched: the manager is down, damaged or older than 0.5.0; see `baton "
+         "shard ls`";
 }
 
 std::string check_id_word(const std::string& word) {
