@@ -20,8 +20,11 @@ bool is_given_back(Cause cause) {
 }
 
 void note_failure(TypeKeeper::Record& record, std::string_view reason, Millis now) {
-  if (!record.failed_at || now - *record.failed_at >= TypeKeeper::kFailurePause)
-    record.failing_since = now;
+  if (record.failed_at && now - *record.failed_at >= TypeKeeper::kFailurePause)
+    record.failure_score = 0;
+  if (record.failure_score == 0) record.failing_since = now;
+  record.failure_score =
+      std::min(record.failure_score + TypeKeeper::kFailureWeight, TypeKeeper::kFailureScoreMax);
   record.failed_at = now;
   record.last_failure = utf8_cut(reason, kTaskTextBytesMax);
 }
@@ -74,6 +77,7 @@ void TypeKeeper::add(const Effects& effects, Millis now) {
     record->timeline.add(counts, begins ? took : std::nullopt, has_run ? took : std::nullopt, now);
     if (std::exchange(record->term, term_) != term_) record->totals = {};
     record->totals.add(counts);
+    record->failure_score -= std::min<std::uint64_t>(record->failure_score, counts.done);
     if (failed) note_failure(*record, reason, now);
   }
 }
@@ -96,7 +100,8 @@ void TypeKeeper::fill(TypeName name, client::PastSpan span, bool with_steps, Mil
   const Millis age = std::max(Millis(0), now - *record->failed_at);
   info.last_failure = record->last_failure;
   info.last_failure_age = age;
-  if (age < kFailurePause) info.failing_for = std::max(age, now - record->failing_since);
+  if (age < kFailurePause && record->failure_score >= kFailureWeight)
+    info.failing_for = std::max(age, now - record->failing_since);
 }
 
 }  // namespace baton::center

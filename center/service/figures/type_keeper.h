@@ -24,6 +24,9 @@ class TypeKeeper {
   static constexpr std::size_t kTypesMax = 200;
   // Failures that are this far apart do not belong together.
   static constexpr Millis kFailurePause = std::chrono::minutes(5);
+  // So many completions make up for a failure. A type is failing if more than one attempt in five fails.
+  static constexpr std::uint64_t kFailureWeight = 4;
+  static constexpr std::uint64_t kFailureScoreMax = 100 * kFailureWeight;
 
   struct Record {
     std::optional<Millis>
@@ -32,7 +35,8 @@ class TypeKeeper {
     std::string last_failure{};
     std::optional<Millis> failed_at{};
     Millis failing_since{0};
-    TypeTotals totals{};  // of the term `term`
+    std::uint64_t failure_score = 0;  // The completions that would make up for the recent failures.
+    TypeTotals totals{};              // of the term `term`
     std::uint64_t term = 0;
   };
 

@@ -252,6 +252,18 @@ TEST_CASE("a failed step counts for its type and its queue, in a save and in a s
   CHECK(w.shown().last_failure == "third");
 }
 
+TEST_CASE("a type whose attempts fail only now and then is not failing") {
+  World w;
+  w.make("send", 18);
+  for (int round = 0; round < 3; ++round) {
+    w.end(kNack, w.claim(), 24h, "busy");
+    CHECK(w.shown().failing_for == 0min);
+    for (int done = 0; done < 5; ++done) w.end(OperationKind::kAck, w.claim());
+    w.later(1min);
+    CHECK_FALSE(w.shown().failing_for);
+  }
+}
+
 TEST_CASE("a type is failing until five minutes pass without a failure, whoever leads") {
   World w;
   w.make("send", 3);
