@@ -102,13 +102,15 @@ std::optional<client::TypeInfo> present_of(const TypeChoice::Chosen& one, TypeKe
   const std::optional<TypeLoad> load = id ? keeper.counts().find(one.name) : TypeLoad();
   if (!load) return std::nullopt;
   const std::uint64_t waiting = load->ready + load->delayed;
+  // A worker postpones what it does not know. Without any worker, a delayed task is just not due.
+  const bool is_due = (coverage.has_workers(one.queue) ? waiting : load->ready) > 0;
   return client::TypeInfo{.type = std::string(type),
                           .queue = std::string(one.queue),
                           .waiting = waiting,
                           .ready = load->ready,
                           .running = load->running,
                           .workers = coverage.workers_of(one.queue, type),
-                          .unserved = waiting > 0 && coverage.nobody_knows(one.queue, type)};
+                          .unserved = is_due && coverage.nobody_knows(one.queue, type)};
 }
 
 }  // namespace

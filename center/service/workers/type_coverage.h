@@ -32,6 +32,7 @@ class TypeCoverage {
   [[nodiscard]] std::uint32_t workers_of(std::string_view queue, std::string_view type) const;
   // Returns true if it is certain that nobody runs the type.
   [[nodiscard]] bool nobody_knows(std::string_view queue, std::string_view type) const;
+  [[nodiscard]] bool has_workers(std::string_view queue) const { return queues_.contains(queue); }
   [[nodiscard]] const auto& queues() const { return queues_; }
 
  private:

@@ -150,7 +150,12 @@ void warn_of_failures(const v1::QueueInfo& queue, const Types& failing, Findings
 }
 
 // Returns true if these warnings say why the queue does not move, so that no other needs to.
-bool warn_of_unknown(const v1::QueueInfo& queue, const Types& types, Findings& found) {
+bool warn_of_unknown(const Facts& facts, const v1::QueueInfo& queue, const Types& types,
+                     Findings& found) {
+  // The only worker of a queue is away for a moment whenever it restarts.
+  const bool has_worker =
+      std::ranges::any_of(types, [](const auto* type) { return type->workers() != 0; });
+  if (!has_worker && !is_late(facts, queue) && !is_stalled(queue)) return false;
   Types unknown = types;
   std::erase_if(unknown,
                 [](const auto* type) { return !type->unserved() || type->type().empty(); });
@@ -268,7 +273,7 @@ void warn_of_work(const Facts& facts, Findings& found) {
   std::vector<const v1::QueueInfo*> failing;
   for (const v1::QueueInfo& queue : facts.queues) {
     warn_of_parked(facts, queue, found);
-    if (!nobody && warn_of_unknown(queue, types[queue.name()], found)) continue;
+    if (!nobody && warn_of_unknown(facts, queue, types[queue.name()], found)) continue;
     if (is_stalled(queue)) stalled.push_back(&queue);
     if (!is_stalled(queue) && is_failing(queue)) failing.push_back(&queue);
     // The center does not report a task that is left behind while its queue finishes others.

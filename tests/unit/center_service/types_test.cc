@@ -389,6 +389,8 @@ TEST_CASE("a list of types tells nothing of the queues that its user may not loo
 TEST_CASE("a type is unserved only if no worker of its queue can know it") {
   World w;
   w.make("send", 1, "q", 1h);
+  CHECK_FALSE(w.shown().unserved);  // The workers may be scaled to zero until it is due.
+  w.make("send", 1);
   CHECK(w.shown().unserved);
   w.announce("far", serving({"send"}, "other"));
   const auto in_q = [&] { return w.list({.queue = "q", .type = "send"}).types.at(0); };
@@ -409,7 +411,7 @@ TEST_CASE("a REST worker without a profile may know any type, also between its p
   const Rules rules = GENERATE(Rules::k7, kRulesNewest);
   World w(rules);
   w.make("send", 1, "q", 1h);
-  w.make("other", 1, "unpolled", 1h);
+  w.make("other", 1, "unpolled");
   w.run(AttachSession{test::session_of(2), ConnEpoch(1), {}, "rest", true, {}, false, "ann"},
         w.m.incarnation);
   w.run(World::demand_of(2, 1), w.m.incarnation);
@@ -426,6 +428,7 @@ TEST_CASE("a REST worker without a profile may know any type, also between its p
   w.announce("rest", serving({}), ann);
   CHECK(w.shown().unserved);
   w.announce("rest", std::nullopt, ann);
+  w.make("send", 1);
   CHECK(w.shown().unserved);
 }
 
