@@ -23,6 +23,7 @@ constexpr std::uint64_t kStreakMin = 3;
 // For how long the latest failure counts once no task waits for a retry. An attempt that timed out leaves none waiting.
 constexpr Millis kStreakCounts = std::chrono::minutes(5);
 constexpr Millis kFailureCounts = std::chrono::minutes(1);
+constexpr std::uint64_t kRetryingMany = 10;
 constexpr std::size_t kFunctionsNamed = 3;
 
 constexpr std::string_view kPauseAdvice =
@@ -144,6 +145,12 @@ void warn_of_failures(const v1::QueueInfo& queue, const Types& failing, Findings
           .fact("types", functions)
           .fact("count", queue.retrying())
           .flag("all", all);
+  // In a busy application some attempt has always just failed, and its retry will succeed.
+  const auto keeps_failing = [](const v1::TypeInfo* type) {
+    return Millis(type->failing_for_ms()) >= kFailureCounts && type->total().failed() >= kStreakMin;
+  };
+  if (!all && queue.retrying() < kRetryingMany && std::ranges::none_of(failing, keeps_failing))
+    finding.severity(client::Severity::kNote);
   if (has_failure(queue)) finding.quote(queue.last_failure());
   if (queue.retrying() != 0)
     finding.example(queue.name(), v1::DELAYED, latest).lookup->set_retrying(true);
@@ -252,7 +259,8 @@ void warn_of_dead(const Facts& facts, const client::ErrorGroup& group, Findings&
       found
           .add("tasks_dead", counted(group.id.count, "dead task", "dead tasks") + " in " +
                                  group.queue + in_brackets(group.type) + ':')
-          .quote(group.reason)
+          .quote(group.fingerprint.empty() ? group.reason
+                                           : group.fingerprint + " | " + group.reason)
           .task(group.example)
           .fact("queue", group.queue)
           .fact("type", group.type)

@@ -253,6 +253,17 @@ TEST_CASE("status: with one copy, the tasks that wait for a manager make its los
   CHECK(only_warning(facts).severity == Severity::kCritical);
 }
 
+TEST_CASE("status: a failure now and then is only a note") {
+  Facts facts = well();
+  fail(facts, 1);
+  v1::TypeInfo& type = add_type(facts, "send");
+  type.set_last_failure_ms(0);
+  CHECK(only_warning(facts).severity == Severity::kNote);
+  type.set_failing_for_ms(60'000);
+  type.mutable_total()->set_failed(3);
+  CHECK(only_warning(facts).severity == Severity::kWarning);
+}
+
 TEST_CASE("status: a full disk is critical once new tasks are refused for it") {
   Facts facts = well(1);
   facts.managers[0].mutable_health()->set_disk_full(true);
