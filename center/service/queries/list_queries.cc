@@ -172,8 +172,14 @@ void ListQueries::list_consumers(const v1::ConsumerList& query, const Caller& ca
   shown.set_next(page.value().next);
   std::size_t bytes = 0;
   for (ConsumerInfo consumer : page.value().consumers) {
-    consumer.profile =
-        profiles_.find(ledger().user_of(consumer.session), consumer.name, loop_.now());
+    const auto& user = ledger().user_of(consumer.session);
+    consumer.profile = profiles_.find(user, consumer.name, loop_.now());
+    // A door keeps the session of a REST worker for a minute after its last poll.
+    const std::optional<bool> left = profiles_.has_left(user, consumer.name, loop_.now());
+    if (left && consumer.bearer && consumer.queues.empty()) {
+      consumer.connected = false;
+      consumer.has_left = *left;
+    }
     if (!caller.sees_all()) narrow_to_sight(consumer, caller);
     v1::ConsumerInfo* row = shown.add_consumer();
     baton::to_wire(consumer, row);

@@ -122,6 +122,7 @@ Status WorkerProfiles::announce(const Caller& caller, const std::string& name,
   Worker& worker = workers_[key];
   drop_profile(worker);
   worker.heard = now;
+  worker.left = !profile;
   next_expiry_ = std::min(next_expiry_, now + kProfileKept);
   if (!profile) return {};
 
@@ -162,6 +163,15 @@ WorkerProfiles::Standing WorkerProfiles::standing_of(std::string_view user,
   const auto found = workers_.find(std::pair(user, name));
   if (found == workers_.end()) return Standing::kUnknown;
   return found->second.group ? Standing::kAnnounced : Standing::kGone;
+}
+
+std::optional<bool> WorkerProfiles::has_left(std::string_view user, std::string_view name,
+                                             MonoTime now) const {
+  const auto found = workers_.find(std::pair(user, name));
+  if (found == workers_.end()) return std::nullopt;
+  const Worker& worker = found->second;
+  return worker.left || now - worker.heard >= kProfileKept ? std::optional(worker.left)
+                                                           : std::nullopt;
 }
 
 std::optional<WorkerProfile> WorkerProfiles::find(std::string_view user, std::string_view name,

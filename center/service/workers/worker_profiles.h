@@ -59,6 +59,10 @@ class WorkerProfiles {
   [[nodiscard]] std::optional<client::WorkerProfile> find(std::string_view user,
                                                           std::string_view name,
                                                           MonoTime now) const;
+  // Returns true if the worker has said that it is leaving, and false if it has fallen silent. Returns
+  // nothing if it has a profile, or never had one.
+  [[nodiscard]] std::optional<bool> has_left(std::string_view user, std::string_view name,
+                                             MonoTime now) const;
   [[nodiscard]] bool has_heard_all(MonoTime now) const { return now - started_ >= kAllHeardAfter; }
 
  private:
@@ -67,6 +71,7 @@ class WorkerProfiles {
     MonoTime heard{};
     client::WorkerProfile profile{};          // without its queues
     std::optional<Groups::iterator> group{};  // unset once it is gone
+    bool left = false;
   };
 
   void drop_profile(Worker& worker);

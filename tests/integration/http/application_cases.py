@@ -97,7 +97,8 @@ def test_a_function_shows_with_its_figures_its_worker_and_its_warnings(cluster, 
     assert_has_fields(b("GET /status")["totals"], {"running": 1, "dead": 1, "managers": 2})
 
     a("POST /workers/announce", {"worker": "ada", "leaving": True}, 204)
-    assert "host" not in b("GET /workers")["workers"][0]
+    worker, = b("GET /workers")["workers"]
+    assert worker["left"] and "host" not in worker
     assert "queue is required" in a("POST /workers/announce", {"worker": "ada", "serves": [{}]}, 400)["detail"]
     task = b.make("mail", taskType="send", payload={"customer": 7})
     await_condition(lambda: a(f"GET /calls?tasks={task}")["calls"], PATIENCE, "the ledger knows the task")
