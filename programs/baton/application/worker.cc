@@ -105,13 +105,14 @@ class WorkerLister {
   }
 
   void print() {
-    std::vector<Column> columns{{.key = "name", .title = "NAME", .cut_to = 24},
-                                {"state", "STATE"},
-                                {"running", "RUNNING"},
-                                {.key = "host", .title = "HOST", .cut_to = 12},
-                                {.key = "software", .title = "SOFTWARE", .cut_to = 18},
-                                {.key = "queues", .title = "QUEUES", .cut_to = 10},
-                                {.key = "types", .title = "FUNCTIONS", .cut_to = 20}};
+    std::vector<Column> columns{
+        {.key = "name", .title = "NAME", .cut_to = 14},
+        {"state", "STATE"},
+        {"running", "RUNNING"},
+        {.key = "host", .title = "HOST", .cut_to = 12},
+        {.key = "software", .title = "SOFTWARE", .cut_to = 18},
+        {.key = "queues", .title = "QUEUES", .is_minor = true, .cut_to = 10},
+        {.key = "types", .title = "FUNCTIONS", .cut_to = 12}};
     if (!query_.is_for_person()) columns.push_back({"tasks", "TASKS"});
     RowWriter rows(query_.out(), query_.format(), std::move(columns));
     RunningCalls running;

@@ -116,7 +116,7 @@ std::size_t RowWriter::excess(const std::vector<std::size_t>& widths) const {
 
 void RowWriter::drop_minor_columns() {
   for (std::size_t i = columns_.size(); i-- > 0 && excess(widths_) > 0;) {
-    if (!columns_[i].is_minor) continue;
+    if (!columns_[i].is_minor || (columns_[i].cut_to > 0 && excess(cut_widths()) == 0)) continue;
     const auto place = static_cast<std::ptrdiff_t>(i);
     columns_.erase(columns_.begin() + place);
     widths_.erase(widths_.begin() + place);

@@ -45,7 +45,8 @@ struct Column {
   // The last column may be optional by itself, so that a released table keeps its shape without it.
   bool by_itself = false;
   // A table that is wider than its terminal loses its minor columns, from the right. Then the
-  // columns with `cut_to` are cut, the widest first, but not below that width.
+  // columns with `cut_to` are cut, the widest first, but not below that width. A column that has
+  // both is lost only if cutting is not enough.
   bool is_minor = false;
   std::size_t cut_to = 0;
 };

@@ -45,12 +45,12 @@ class GroupLister final : public TaskPager {
  private:
   static std::vector<Column> columns() {
     return {{"count", "COUNT"},
-            {.key = "type", .title = "FUNCTION", .cut_to = 20},
-            {.key = "queue", .title = "QUEUE", .cut_to = 8},
-            {"first", "FIRST"},
+            {.key = "type", .title = "FUNCTION", .cut_to = 14},
+            {.key = "queue", .title = "QUEUE", .is_minor = true, .cut_to = 8},
+            {.key = "first", .title = "FIRST", .is_minor = true, .cut_to = 12},
             {"last", "LAST"},
             {"group", "GROUP"},
-            {.key = "error", .title = "ERROR", .cut_to = 30}};
+            {.key = "error", .title = "ERROR", .cut_to = 24}};
   }
 
   void add(const std::vector<client::TaskInfo>& tasks, Closure go_on) override {

@@ -21,7 +21,7 @@ std::vector<Column> task_columns(bool all_queues, bool with_calls) {
   std::vector<Column> columns{{"id", "ID"},
                               {"state", "STATE"},
                               {.key = "priority", .title = "PRIORITY", .is_minor = with_calls},
-                              {"attempt", "ATTEMPT"},
+                              {.key = "attempt", .title = "ATTEMPT", .is_minor = with_calls},
                               {.key = "failures", .title = "FAILURES", .is_minor = with_calls},
                               {.key = "expiries", .title = "EXPIRIES", .is_minor = with_calls},
                               {.key = "manager", .title = "MANAGER", .is_minor = with_calls},
