@@ -82,6 +82,11 @@ def test_a_filter_that_would_find_something_else_is_refused(app, filters):
         app.tasks(**filters)
 
 
+def test_a_search_is_not_true_before_it_has_found_anything(app):
+    with pytest.raises(TypeError, match="limit=1"):
+        bool(app.tasks(where={"customer": 999}))
+
+
 def test_the_stand_in_refuses_a_search(app, recorder):
     with raises("invalid_argument", "dev_cluster"):
         list(app.tasks())

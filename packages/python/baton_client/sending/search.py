@@ -60,6 +60,9 @@ class Search(Generic[R]):
         self._filters = {name: value for name, value in filters.items() if value is not None}
         self._note({})
 
+    def __bool__(self) -> bool:
+        raise TypeError("a search has not run yet, so it is neither true nor false. Use list(app.tasks(..., limit=1))")
+
     def __iter__(self) -> Iterator[FoundTask[R]]:
         tasks = self._tasks(BLOCKING)
         while task := block(anext(tasks, None)):
