@@ -54,6 +54,12 @@ test("a fingerprint has the class, the code and the function", async () => {
   }
 });
 
+test("a logged stack has none of the package's frames", async () => {
+  const log = (await died(() => push(RangeError, {}))).logs.join("\n");
+  assert.match(log, /at push/);
+  assert.doesNotMatch(log, /running[/\\]\w+\.js/);
+});
+
 test("an error that only its message describes has none, and a strange one still fails its task", async () => {
   const hostile = new Proxy({}, { get: assert.fail, getPrototypeOf: assert.fail, has: assert.fail });
   for (const error of [new Error("no user"), new GiveUp("no user"), new GiveUp("no", { cause: hostile }), "text", null, hostile]) {

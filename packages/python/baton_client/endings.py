@@ -56,5 +56,10 @@ def outside_frames(error: BaseException) -> TracebackType | None:
     return outside
 
 
+def traceback_of(error: BaseException) -> str:
+    """For the task's log, where this package's frames would come first and say nothing."""
+    return "".join(traceback.format_exception(type(error), error, outside_frames(error) or error.__traceback__))
+
+
 def summary_of(error: BaseException) -> str:
     return "".join(traceback.format_exception_only(type(error), error)).strip()

@@ -60,6 +60,11 @@ def died(app, recorder):
     return run
 
 
+def test_a_logged_traceback_has_only_the_applications_frames(died):
+    log = "\n".join(died(lambda: push(KeyError("x")))["logs"])
+    assert "in push" in log and "baton_client" not in log
+
+
 @pytest.mark.parametrize("error, label", [
     (KeyError("customer 4711"), "KeyError"),
     (Refused(status=404), "Refused 404"),

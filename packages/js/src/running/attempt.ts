@@ -4,6 +4,7 @@ import { type BatonError, ClaimLost } from "../values/errors.js";
 import { errorOf, type Problem } from "../values/problems.js";
 import type { Claim, Ending, Notice, Save, Update } from "../values/records.js";
 import { type Context, inContext } from "./context.js";
+import { withoutOwnFrames } from "./fingerprints.js";
 import { HandlerSends } from "./handler-sends.js";
 import { ERROR_LENGTH_MAX, type Log } from "./log.js";
 import { framesOf, stacksOf } from "./stacks.js";
@@ -136,7 +137,7 @@ export class Attempt {
   /** Writes an error to the logger and its stacks to the task's log. Returns whether the cluster may store its messages. */
   logError(text: string, error: unknown, reason?: string): boolean {
     const isOpen = this.logging.error(text, error, { reason, ifAsked: !this.host.isWorker });
-    if (this.logging.taskLogs) this.log(stacksOf(error, isOpen ? undefined : framesOf), "stderr");
+    if (this.logging.taskLogs) this.log(withoutOwnFrames(stacksOf(error, isOpen ? undefined : framesOf)), "stderr");
     return isOpen;
   }
 

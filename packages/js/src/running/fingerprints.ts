@@ -89,3 +89,10 @@ function parseFrame(line: string): { name: string; file: string } {
 
 /** The package is not always below node_modules. In a bundle, it has no folder. */
 const ownFolder = /^(.*[/\\])running[/\\]fingerprints\.js/.exec(parseFrame(frameLines(new Error())[0] ?? "").file)?.[1];
+
+/** For the task's log, where this package's frames would be most of a stack. */
+export const withoutOwnFrames = (stacks: string) =>
+  stacks
+    .split("\n")
+    .filter((line) => !(ownFolder && parseFrame(line).file.startsWith(ownFolder)))
+    .join("\n");

@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from typing import Any, NamedTuple, NoReturn
 
-from ..endings import GiveUp, Suspended, decisive, summary_of
+from ..endings import GiveUp, Suspended, decisive, summary_of, traceback_of
 from ..errors import BatonError, ClaimLost, invalid
 from ..running.claim import Operation
 from ..running.context import Context
@@ -151,7 +151,7 @@ class Flow(ABC):
             self.stop(error)
 
     def log_step_failure(self, name: str, what: str, error: BaseException, level: int = logging.ERROR) -> None:
-        self.context.log(masked(f"[baton: the step {name!r} {what}]\n" + "".join(traceback.format_exception(error))))
+        self.context.log(masked(f"[baton: the step {name!r} {what}]\n" + traceback_of(error)))
         self.context.log_error(level, f"has a step {name!r} that {what}", short_text(error), error)
 
     def note_outside_key(self, name: str, has_context: bool) -> None:

@@ -19,7 +19,7 @@ from contextvars import ContextVar, copy_context
 from datetime import datetime
 from typing import Any, NoReturn, Protocol, TypeAlias, cast, overload
 
-from ..endings import GiveUp, Postpone, decisive, outside_frames
+from ..endings import GiveUp, Postpone, decisive, outside_frames, traceback_of
 from ..errors import BatonError, ClaimLost, TaskFailed, invalid
 from ..running.claim import Claim, Operation
 from ..running.context import Context, Reporter, running_context
@@ -361,7 +361,7 @@ class Execution(Context):
             if postpones_for_memory(error) and not (self.stopped or death):
                 self.log(f"[baton: postponed by {MEMORY_FULL_DELAY} s, because a send was refused: {error}]")
                 return {"op": "release", "delay": MEMORY_FULL_DELAY, "memoryFull": True}
-            self.log(masked(text := "".join(traceback.format_exception(raised))))
+            self.log(masked(text := traceback_of(raised)))
             if self.stopped:
                 frames = [(each.f_code.co_filename, line, each.f_code.co_name, str(each.f_globals.get("__name__")))
                           for each, line in traceback.walk_tb(outside_frames(raised))]
