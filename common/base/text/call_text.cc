@@ -165,13 +165,14 @@ bool is_secret_name(std::string_view name) {
   letters = lower_case(letters);
   words = lower_case(words) + ' ';
   // "stripe_key" is a secret. A bare "key" and these are what people look for.
-  constexpr std::array<std::string_view, 12> kHarmlessKeys{
-      "",     "order",   "fair",   "idempotency", "routing", "cache", "partition",
-      "sort", "primary", "object", "file",        "s"};  // The last is that of "s3_key".
+  constexpr std::array<std::string_view, 11> kHarmlessKeys{
+      "order", "fair",    "idempotency", "routing", "cache", "partition",
+      "sort",  "primary", "object",      "file",    "s"};  // The last is that of "s3_key".
+  std::string_view kind = trimmed(words);
+  const bool ends_with_key = kind.ends_with(" key");
+  if (ends_with_key) kind = trimmed(kind.substr(0, kind.rfind(' ')));
   const bool is_key =
-      words.ends_with(" key ") && std::ranges::none_of(kHarmlessKeys, [&](auto kind) {
-        return letters == std::string(kind) + "key";
-      });
+      ends_with_key && !std::ranges::contains(kHarmlessKeys, kind.substr(kind.rfind(' ') + 1));
   return is_key || std::ranges::any_of(kParts, [&](auto part) { return letters.contains(part); }) ||
          std::ranges::any_of(
              kWords, [&](auto word) { return words.contains(" " + std::string(word) + " "); });

@@ -47,11 +47,12 @@ TEST_CASE("secrets are masked, wherever they are") {
   CHECK(call_text("f", R"([["Authorization","Bearer x"],"https://h/?key=x"])") ==
         R"(f([["Authorization", ***], ***]))");
   CHECK(contains_secret("{'user': 'ada', 'password': 'x'}"));
+  CHECK(contains_secret("{'stripe_key': 'x'}"));
   for (const char* name :
        {"stripe_key", "signingKey", "dbPass", "X-Auth-Token", "client_secret", "cardNumber", "PIN"})
     CHECK(is_secret_name(name));
-  for (const char* name : {"author", "passenger", "shipping", "key", "idempotency_key", "s3_key",
-                           "monkey", "customer"})
+  for (const char* name : {"author", "passenger", "shipping", "key", "X-Idempotency-Key",
+                           "source_s3_key", "monkey", "customer"})
     CHECK_FALSE(is_secret_name(name));
 }
 

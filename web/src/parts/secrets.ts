@@ -3,12 +3,15 @@
 const PARTS =
   /password|passwd|passphrase|secret|token|apikey|accesskey|privatekey|credential|authorization|cookie|cardnumber|creditcard|sessionid/;
 const WORDS = ["pwd", "pass", "auth", "pin", "otp", "cvv", "cvc", "ssn", "jwt", "dsn"];
-const HARMLESS_KEYS = /^(|order|fair|idempotency|routing|cache|partition|sort|primary|object|file|s)key$/;
+const HARMLESS_KEYS = /^(|order|fair|idempotency|routing|cache|partition|sort|primary|object|file|s)$/;
 const MASK = "***";
 
 function isSecretName(name: string): boolean {
-  const words = name.split(/[^A-Za-z]|(?<=[a-z])(?=[A-Z])/).map((word) => word.toLowerCase());
-  const isKey = words.at(-1) === "key" && !HARMLESS_KEYS.test(words.join(""));
+  const words = name
+    .split(/[^A-Za-z]|(?<=[a-z])(?=[A-Z])/)
+    .filter(Boolean)
+    .map((word) => word.toLowerCase());
+  const isKey = words.at(-1) === "key" && !HARMLESS_KEYS.test(words.at(-2) ?? "");
   return isKey || PARTS.test(words.join("")) || words.some((word) => WORDS.includes(word));
 }
 
@@ -30,5 +33,7 @@ const containsSecret = (text: string) =>
 export function maskedText(name: string, value: unknown): string {
   if (isSecretName(name)) return MASK;
   if (typeof value === "string") return containsSecret(value) ? MASK : value;
-  return JSON.stringify(value, (key, inner) => (isSecretName(key) ? MASK : inner));
+  return JSON.stringify(value, (key, inner) =>
+    isSecretName(key) || (typeof inner === "string" && containsSecret(inner)) ? MASK : inner,
+  );
 }
