@@ -12,7 +12,8 @@ from tests.integration.manual.machines import PATIENCE, Machines
 
 # A reader would repeat these until they show what the page shows.
 ONLY_LOOKS = re.compile(r"(?!.*(xargs|\| baton ))"
-                        r"(baton (\w+ (ls|show|status|explain|history|logs|result|payload|reasons|groups|can-stop|read|get)|check|status|whoami)\b"
+                        r"(baton (\w+ (ls|show|status|explain|history|logs|result|payload|reasons|groups|can-stop|read|get)"
+                        r"|check|status|whoami)\b"
                         r"|(journalctl|cat|psql) |curl(?!.* (-d|--data\S*|--json|-X) ))", re.S)
 # Commands say this on a slow machine. It is no part of their result.
 STILL_TRYING = re.compile(r"^.*still trying.*\n", re.M)
