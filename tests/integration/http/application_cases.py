@@ -7,6 +7,8 @@ import pytest
 from tests.harness.waiting import PATIENCE, await_condition
 from tests.integration.http.checked_api import assert_has_fields
 
+own_cluster = pytest.mark.cluster(managers=2, http=True)
+
 
 def fail(api, queue, reason, **fields):
     claim = api.claim(queue, worker="ada")
@@ -33,6 +35,7 @@ def found(api, query):
     return tasks
 
 
+@own_cluster
 def test_dead_tasks_are_grouped_by_function_and_fingerprint_or_else_by_their_reason(a, b):
     refused = [die(a, "grouped", reason, fingerprint="Refused 550 in deliver") for reason in ("no ada", "no bob", "")]
     for reason in ("HTTP 404 for ada@a.example", "HTTP 404 for bob@b.example", "HTTP 503 for ada@a.example"):
@@ -48,6 +51,7 @@ def test_dead_tasks_are_grouped_by_function_and_fingerprint_or_else_by_their_rea
     a("POST /dead/discard?queue=grouped")
 
 
+@own_cluster
 def test_an_action_on_a_group_takes_exactly_the_tasks_that_were_shown(a, b):
     older = a.make("shown", taskType="notify", delay="1h")
     shown = [die(a, "shown", f"no row {row}") for row in range(3)]
@@ -66,6 +70,7 @@ def test_an_action_on_a_group_takes_exactly_the_tasks_that_were_shown(a, b):
     a("POST /queues/shown/purge")
 
 
+@own_cluster
 def test_conditions_come_repeated_or_as_an_object(a, b):
     task = a.make("where", taskType="invoice", payload={"customer": 4711, "to": {"name": "Doe, Jo"}})
     a.make("where", payload={"customer": 4712})
@@ -78,7 +83,7 @@ def test_conditions_come_repeated_or_as_an_object(a, b):
     a("POST /queues/where/purge")
 
 
-@pytest.mark.cluster(managers=2, http=True)
+@own_cluster
 def test_a_function_shows_with_its_figures_its_worker_and_its_warnings(cluster, a, b):
     profile = {"host": "web-1", "software": "baton-client 0.5.0", "concurrency": 2}
     serves = [{"queue": "mail", "types": ["send"], "anyType": False}]
