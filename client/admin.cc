@@ -112,14 +112,17 @@ void Admin::checkpoint_piece(TaskId, std::uint64_t, Token, Duration, Callback<st
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot read workflows"));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
 void Admin::list_types(TypeFilter, Duration, Callback<TypePage> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot list types"));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
 void Admin::announce_worker(std::string, std::optional<WorkerProfile>, Duration, Done done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot announce a worker"));
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): the overrides keep them
 void Admin::show_status(Duration, Callback<StatusReport> done) {
   done(Status(ErrorCode::kUnsupportedVersion, "this Admin cannot show the status"));
 }

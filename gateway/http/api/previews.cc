@@ -33,10 +33,11 @@ template <class Callback>
 auto with_room(Cluster& cluster, std::size_t wanted, Callback done) {
   const std::size_t room = std::min(wanted, kPreviewsOpenMax - *cluster.previews_open);
   *cluster.previews_open += room;
-  return std::pair(room, [open = cluster.previews_open, room, done = std::move(done)](auto read) {
-    *open -= room;
-    done(std::move(read));
-  });
+  return std::pair(room,
+                   [open = cluster.previews_open, room, done = std::move(done)](const auto& read) {
+                     *open -= room;
+                     done(read);
+                   });
 }
 
 void write_calls(const Reply& reply, const std::vector<client::TaskCall>& calls) {

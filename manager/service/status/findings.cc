@@ -81,11 +81,13 @@ Finding& Finding::task(TaskId task) {
   return *this;
 }
 
-Finding& Finding::example(const std::string& queue, v1::TaskState state, const std::string& type) {
+Finding& Finding::example(const std::string& queue, v1::TaskState state, const std::string& type,
+                          bool retrying) {
   v1::TaskList& list = lookup.emplace();
   list.set_queue(queue);
   list.set_state(state);
   list.set_type(type);
+  list.set_retrying(retrying);
   list.set_limit(1);
   return *this;
 }

@@ -35,7 +35,8 @@ struct Finding {
   Finding& runbook_of(Kind kind);
   Finding& task(TaskId task);
   // Asks for a task of the queue in this state, and of this type unless that is empty.
-  Finding& example(const std::string& queue, v1::TaskState state, const std::string& type = {});
+  Finding& example(const std::string& queue, v1::TaskState state, const std::string& type = {},
+                   bool retrying = false);
   // An empty text is left out.
   Finding& fact(std::string_view name, std::string_view text);
   Finding& fact(std::string_view name, std::uint64_t number);

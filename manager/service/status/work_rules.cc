@@ -152,8 +152,7 @@ void warn_of_failures(const v1::QueueInfo& queue, const Types& failing, Findings
   if (!all && queue.retrying() < kRetryingMany && std::ranges::none_of(failing, keeps_failing))
     finding.severity(client::Severity::kNote);
   if (has_failure(queue)) finding.quote(queue.last_failure());
-  if (queue.retrying() != 0)
-    finding.example(queue.name(), v1::DELAYED, latest).lookup->set_retrying(true);
+  if (queue.retrying() != 0) finding.example(queue.name(), v1::DELAYED, latest, /*retrying=*/true);
 }
 
 // Returns true if these warnings say why the queue does not move, so that no other needs to.

@@ -26,8 +26,8 @@ void ListFlags::add_to(CLI::App& command, Use use) {
   add_queue_and_type_to(command, use);
   const auto set_where = [this](const std::vector<std::string>& texts) {
     for (const std::string& text : texts) {
-      Result<client::FieldMatch> match = client::parse_field_match(text);
-      if (match.ok()) where.push_back(std::move(match).value());
+      const Result<client::FieldMatch> match = client::parse_field_match(text);
+      if (match.ok()) where.push_back(match.value());
       const Status valid = match.ok() ? client::validate_field_matches(where) : match.status();
       if (!valid.ok()) throw CLI::ValidationError("--where", valid.message());
     }

@@ -87,6 +87,7 @@ void RowWriter::choose_columns() {
     }
   }
   std::vector<std::string> titles;
+  titles.reserve(columns_.size());
   for (const Column& column : columns_) titles.push_back(column.title);
   cells_.insert(cells_.begin(), titles);
   widths_.resize(columns_.size());

@@ -14,7 +14,7 @@ struct World : FlowWorld {
 
   void fail(const Grant& grant, Operation nack) {
     if (!nack.dead) nack.delay = 0ms;
-    REQUIRE(try_to(kNack, grant, std::move(nack), 0) == ErrorCode::kOk);
+    REQUIRE(try_to(kNack, grant, nack, 0) == ErrorCode::kOk);
     settle();
     tick(1ms);
   }
