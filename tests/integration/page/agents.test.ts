@@ -84,7 +84,7 @@ suite("agents on the page", () => {
       await press(page, "Create task");
       await made.nth(index).waitFor();
     }
-    const ids = await made.allInnerTexts();
+    const ids = (await made.allInnerTexts()).map((text) => /\d+$/.exec(text)?.[0]);
     for (const [index, result] of [/^150$/, "step 5", "5 squared is 25"].entries()) {
       await open(page, `tasks/${ids[index]}`);
       await sees(region(page, "Result"), result);

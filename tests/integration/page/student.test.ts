@@ -231,7 +231,7 @@ suite("watching tasks", () => {
     }
     await page.getByRole("textbox", { name: "Payload" }).fill(JSON.stringify(LONG));
     await press(page, "Create task");
-    const id = await region(page, "Your tasks").getByRole("link").innerText();
+    const id = /\d+$/.exec(await region(page, "Your tasks").getByRole("link").innerText())?.[0] ?? "";
     const resting = page.locator(`.node [data-task="${id}"]`);
     await sees(resting, /\d+ %/);
     await sees(resting.getByRole("link"), "addition");
