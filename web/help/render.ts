@@ -56,6 +56,8 @@ function content(page: string, text: string, include: (file: string) => boolean)
       .replace(/(<t[hd]) style="text-align:/g, '$1 class="')
       // What scrolls must be reachable by keyboard.
       .replace(/<(pre|table)>/g, '<$1 tabindex="0">')
+      // HTML needs none of these end tags, and the help is part of each program.
+      .replace(/<\/(td|th|tr|li)>\n/g, "")
   );
 }
 
