@@ -119,7 +119,9 @@ Finding& Findings::add(Kind kind, std::string_view text) {
 }
 
 std::vector<Finding> Findings::in_order() && {
-  std::ranges::stable_sort(all_, {}, &Finding::rank);
+  std::ranges::stable_sort(all_, {}, [](const Finding& finding) {
+    return std::pair(finding.warning.severity == client::Severity::kNote, finding.rank);
+  });
   return std::move(all_);
 }
 

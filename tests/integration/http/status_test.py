@@ -38,7 +38,7 @@ def test_all_is_well_until_tasks_die_and_the_loss_of_the_center_is_told_without_
 
     task = make_dead(api, "mail", "send_invoice", "no route")
     report = api("GET /status")
-    failing, dead = report["warnings"]
+    dead, failing = report["warnings"]
     assert failing["text"] == "send_invoice in mail: the latest failure:"
     assert_has_fields(dead, {"text": "1 dead task in mail (send_invoice):", "quote": "no route", "taskId": task})
     assert dead["facts"]["group"] == api("GET /dead/groups")["groups"][0]["group"]
@@ -108,9 +108,9 @@ def test_a_user_gets_only_the_warnings_of_the_queues_that_they_may_look_at(clust
     for queue in ("own.mail", "hidden"):
         make_dead(root, queue, f"job_of_{queue}", f"reason of {queue}")
     cluster.managers[1].kill()
-    await_kinds(root, "manager_down", "queue_failing", "queue_failing", "tasks_dead", "tasks_dead")
+    await_kinds(root, "manager_down", "tasks_dead", "tasks_dead", "queue_failing", "queue_failing")
 
-    report = await_kinds(ann, "queue_failing", "tasks_dead")
+    report = await_kinds(ann, "tasks_dead", "queue_failing")
     assert "hidden" not in str(report) and not report["partial"]
     assert_has_fields(report["totals"], {"queues": 1, "dead": 1, "managers": None})
     bob("GET /status", status=403)
