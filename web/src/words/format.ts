@@ -66,7 +66,10 @@ export const took = (seconds: number) => (seconds < 1 ? `${Math.round(seconds * 
 /** A percentile of waiting or running time: "8 ms", "1.4 s", or a dash if there is none. */
 export function latency(seconds: number | undefined): string {
   if (seconds === undefined) return "–";
-  return seconds >= 1 && seconds < 60 ? `${number(seconds)} ${timeUnits().s}` : took(seconds);
+  if (seconds < 1) return took(seconds);
+  const { h, min, s } = timeUnits();
+  if (seconds < 60) return `${number(seconds)} ${s}`;
+  return seconds < 3600 ? `${number(seconds / 60)} ${min}` : `${number(seconds / 3600)} ${h}`;
 }
 
 /** Rewrites the durations in one of the server's explanations ("for another 58m54s") in the page's form. */
