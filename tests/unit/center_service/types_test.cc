@@ -99,7 +99,8 @@ struct World : test::LedgerDriver {
   }
   void announce(const std::string& name, std::optional<WorkerProfile> profile,
                 const Caller& caller = Caller::anybody()) {
-    REQUIRE(profiles.announce(caller, name, std::move(profile), now).ok());
+    const Status status = profiles.announce(caller, name, std::move(profile), now);
+    REQUIRE(status.ok());
   }
 
   client::TypePage list(const client::TypeFilter& filter = {}, const Ledger::Sees& sees = {}) {

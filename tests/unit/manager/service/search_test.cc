@@ -160,6 +160,7 @@ TEST_CASE("the pages of a search have what a look at every task finds, in the pl
 TEST_CASE("a search misses nothing while stretches are collected under it") {
   World world(1);
   std::vector<TaskId> firsts;
+  firsts.reserve(12);
   for (int i = 0; i < 12; ++i)
     firsts.push_back(world.produce("m1", "a", {0, 1}, World::kStretchBytes));
   PayloadLog& log = *world.parts("m1").logs.active();
@@ -189,6 +190,7 @@ TEST_CASE("a search reads a stretch of many slices, also once it is collected") 
   };
   check();
   std::vector<Offset> live;
+  live.reserve(world.stored.size());
   for (const auto& [task, facts] : world.stored) live.push_back(TaskId(task).offset());
   world.collect(*world.parts("m1").logs.active(), Offset(1), live);
   check();
